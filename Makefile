@@ -27,6 +27,9 @@ TFLINT := $(BUILD)/bin/tflint
 VALE := $(BUILD)/bin/vale
 CILIUM := $(BUILD)/cilium.yaml
 
+# The S3 server of backup stores in the Docker tests.
+VERSITYGW := $(BUILD)/bin/versitygw
+
 # Not part of `make tools`: they take minutes to build, and only `make test-kubernetes`, `make flux-full` and `make bench` use them.
 KUBE_APISERVER := $(BUILD)/bin/kube-apiserver
 KUBECTL := $(BUILD)/bin/kubectl
@@ -41,8 +44,12 @@ PROVIDER := --bin terraform-provider-inferadb
 # Tests that `cargo test` skips because they need Terraform, a sandbox or an API server.
 ON_DEMAND := --test server_side --test acceptance --test terraform_tree --test dev_environment --test interrupted_applies --test docker_lifecycle --test aws_lifecycle
 
-# Prints output only if the build fails. Without debug information, programs link twice as fast.
-GO_BUILD := $(CURDIR)/scripts/quietly.sh go build -trimpath -ldflags '-s -w'
+# Without inlining (-l) and with fewer garbage collections, Go compiles in 60 % of the time. All programs use the same flags and the same
+# versions of libraries (scripts/align-go-tools.sh), so that Go compiles each library once.
+GO_COMPILER_FLAGS := -dwarf=false -l
+CGO_ENABLED := 0
+# Prints output only if the build fails.
+GO_BUILD = GOGC=400 CGO_ENABLED=$(CGO_ENABLED) CGO_CFLAGS=-O0 $(CURDIR)/scripts/quietly.sh go build -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w'
 
 export TALOS_MACHINERY    := $(CURDIR)/$(BUILD)/machinery
 export KUSTOMIZE_CLI      := $(CURDIR)/$(KUSTOMIZE)
@@ -53,7 +60,7 @@ export KUBECTL_CLI        := $(CURDIR)/$(KUBECTL)
 export ETCD_CLI           := $(CURDIR)/$(ETCD)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
-.PHONY: help quickstart sandbox test bench fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests plugin-release docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
+.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests plugin-release docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
 
 help: ## List these commands
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
@@ -138,7 +145,11 @@ flux-full-tests: $(KUSTOMIZE) $(ETCD) $(KUBECTL) $(KUBE_APISERVER)
 	@scripts/need.sh rust
 	cargo test --locked --workspace --no-fail-fast --test server_side -- --nocapture $(TEST)
 
-bench: $(KUSTOMIZE) $(KUBECTL) $(FLATE) $(TIME_PROVIDER) $(MACHINERY) ## Measure the speed of the provider and the Flux plugin
+bench: ## Measure the speed of the provider and the Flux plugin
+	@# The programs that we compare with need Go's usual optimizations.
+	@$(MAKE) BUILD=$(BUILD)/bench GO_COMPILER_FLAGS= bench-run
+
+bench-run: $(KUSTOMIZE) $(KUBECTL) $(FLATE) $(TIME_PROVIDER) $(MACHINERY)
 	@scripts/need.sh rust python terraform-or-tofu
 	@echo "Building in release mode. The first build takes half an hour, most of it for AWS' SDK."
 	$(CARGO_BUILD) --release $(PROVIDER)
@@ -203,8 +214,11 @@ $(TFPLUGINDOCS): PACKAGE := github.com/hashicorp/terraform-plugin-docs/cmd/tfplu
 $(TERRAFORM_DOCS): PACKAGE := github.com/terraform-docs/terraform-docs
 $(TFLINT): PACKAGE := github.com/terraform-linters/tflint
 $(VALE): PACKAGE := github.com/vale-cli/vale/v3/cmd/vale
+# Vale's parsers of source code are written in C.
+$(VALE): CGO_ENABLED := 1
+$(VERSITYGW): PACKAGE := github.com/versity/versitygw/cmd/versitygw
 $(KUSTOMIZE): PACKAGE := sigs.k8s.io/kustomize/kustomize/v5
-$(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(KUSTOMIZE) $(VALE): $(BUILD)/bin/%: acceptance-tests/tools/%/go.mod acceptance-tests/tools/%/go.sum
+$(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(KUSTOMIZE) $(VALE) $(VERSITYGW): $(BUILD)/bin/%: acceptance-tests/tools/%/go.mod acceptance-tests/tools/%/go.sum
 	@scripts/need.sh go
 	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ $(PACKAGE)
 	@touch $@
@@ -245,23 +259,18 @@ $(KUBE_APISERVER) $(KUBECTL): acceptance-tests/tools/kubernetes/go.mod acceptanc
 	@scripts/need.sh go
 	@echo "Building $(@F) (kube-apiserver and kubectl take 5 minutes on two cores, once)"
 	@cd $(<D) && version=$$(go list -m -f '{{.Version}}' k8s.io/kubernetes) && minor=$${version#v*.} && \
-	  CGO_ENABLED=0 $(GO_BUILD) -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$$version \
+	  $(GO_BUILD) -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$$version \
 	    -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=$${minor%%.*}" \
 	  -o $(CURDIR)/$@ k8s.io/kubernetes/cmd/$(@F)
 	@touch $@
 
 $(ETCD): acceptance-tests/tools/kubernetes/go.mod acceptance-tests/tools/kubernetes/go.sum
 	@scripts/need.sh go
-	@cd $(<D) && CGO_ENABLED=0 $(GO_BUILD) -o $(CURDIR)/$@ go.etcd.io/etcd/server/v3
+	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ go.etcd.io/etcd/server/v3
 	@touch $@
 
-# The chart is part of Cilium's Go module, so Go verifies it against chart.sum.
-$(CILIUM): $(wildcard acceptance-tests/tools/cilium/*) talos/cilium-values.yaml versions.yaml
-	@scripts/need.sh go
-	@cd acceptance-tests/tools/cilium && $(GO_BUILD) -o $(CURDIR)/$(BUILD)/bin/cilium-patch .
-	@chart=$$(cd acceptance-tests/tools/cilium && go mod download -modfile=chart.mod -json github.com/cilium/cilium | sed -n 's/^.*"Dir": "\(.*\)".*$$/\1/p') && \
-	  kubernetes=$$(scripts/preferred-version.sh kubernetes) && \
-	  $(BUILD)/bin/cilium-patch -chart "$$chart/install/kubernetes/cilium" -values talos/cilium-values.yaml -kubernetes "$$kubernetes" > $@.new
+$(CILIUM): $(HELM) scripts/cilium-patch.sh $(wildcard acceptance-tests/tools/cilium/*) talos/cilium-values.yaml versions.yaml
+	@scripts/cilium-patch.sh $(HELM) > $@.new
 	@mv $@.new $@
 
 need-quickstart:

@@ -76,7 +76,7 @@ step 'formatting' make fmt-check
   set -e
   nice make tools
   # The slowest part of the images for the Docker tests.
-  if command -v dockerd >/dev/null; then nice acceptance-tests/engine/versitygw.sh .build/docker-images; fi
+  if command -v dockerd >/dev/null; then nice make .build/bin/versitygw; fi
 ) >"$logs/tools.out" 2>&1 &
 tools=$!
 step 'build' make build || { wait $tools; summary; }

@@ -34,8 +34,9 @@ haproxy() {
 
 versitygw() {
     local root=$work/versitygw
-    "$here/versitygw.sh" "$work"
-    mkdir -p "$root/data" "$root/tmp"
+    make --silent -C "$here/../.." .build/bin/versitygw
+    mkdir -p "$root/app" "$root/data" "$root/tmp"
+    cp "$here/../../.build/bin/versitygw" "$root/app/"
     import tests/versitygw:1 "$root" 'ENTRYPOINT ["/app/versitygw"]'
 }
 
