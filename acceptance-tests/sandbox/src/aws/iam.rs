@@ -9,6 +9,7 @@ use super::moto::IAM_VERSION;
 use super::parameters::Parameters;
 use super::request::Request;
 use super::response::{AwsError, Response};
+use super::s3::public;
 use super::xml::Element;
 use super::{Cloud, caller, tags};
 
@@ -88,7 +89,7 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
             cloud.moto.forward(request, account).await
         }
         "CreateOpenIDConnectProvider" => {
-            check_issuer(request)?;
+            check_issuer(cloud, request).await?;
             let response = cloud.moto.forward(request, account).await?;
             if response.is_ok() {
                 let url = request.parameters.get("Url").unwrap_or_default();
@@ -122,14 +123,16 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
 }
 
 /// Validates the URL of an OIDC provider (IAM API reference, `CreateOpenIDConnectProvider`).
-fn check_issuer(request: &Request) -> Result<(), AwsError> {
+async fn check_issuer(cloud: &Cloud, request: &Request) -> Result<(), AwsError> {
     let url = request.parameters.get("Url").unwrap_or_default();
     let host = url.strip_prefix("https://").unwrap_or_default().split('/').next().unwrap_or_default();
     if host.is_empty() || host.contains(':') || url.contains('?') {
         return Err(AwsError::new("InvalidInput", "Invalid Open ID Connect Provider URL"));
     }
-    // Without thumbprints, IAM connects to the server to get its certificate.
-    if request.parameters.list("ThumbprintList").is_empty() && host.ends_with(".invalid") {
+    // Without thumbprints, IAM gets the certificate of the server that the discovery document names for the keys.
+    let discovery = format!("{url}/.well-known/openid-configuration");
+    let has_thumbprint = !request.parameters.list("ThumbprintList").is_empty();
+    if !has_thumbprint && public::read(cloud, &discovery).await.is_none() {
         return Err(AwsError::new(
             "OpenIdIdpCommunicationError",
             format!("Unable to connect to the OpenID Connect provider {url}"),

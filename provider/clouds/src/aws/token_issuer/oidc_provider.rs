@@ -9,6 +9,9 @@ use crate::{ClusterRef, Error, Result};
 
 /// The audience of tokens for AWS, which is the default of the pod identity webhook.
 const AUDIENCE: &str = "sts.amazonaws.com";
+/// Thumbprint of a root CA of S3, as in kops (`pkg/model/awsmodel/oidc_provider.go`). Without one, IAM gets it from the issuer, whose documents
+/// are not public yet. IAM ignores it for certificates of the CAs that AWS trusts (IAM API reference, `CreateOpenIDConnectProvider`).
+const THUMBPRINT: &str = "9e99a48a9960b14926bb7f3b02e22da2b0ab7280";
 
 pub(crate) fn arn(identity: &Identity, url: &str) -> String {
     let Identity { partition, account } = identity;
@@ -45,12 +48,11 @@ pub(crate) async fn ensure(aws: &Aws, cluster: &ClusterRef, url: &str, all: &Tag
     let client = &aws.clients().iam;
     let arn = arn(aws.identity().await?, url);
     let Some(existing) = find(aws, &arn).await? else {
-        // Without thumbprints, IAM trusts the certificate authorities that browsers trust.
         let created = aws
             .call(Api::Iam, "iam:CreateOpenIDConnectProvider", describe(&arn))
             .send(|| {
                 let request = client.create_open_id_connect_provider().url(url).client_id_list(AUDIENCE);
-                request.set_tags(Some(tags::iam(all))).send()
+                request.thumbprint_list(THUMBPRINT).set_tags(Some(tags::iam(all))).send()
             })
             .await;
         return match created {
