@@ -83,6 +83,7 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
         }
         "PutBucketReplication" => put_replication(cloud, request, account).await,
         "CreateMultipartUpload" => uploads::create(cloud, request, account).await,
+        "PutPublicAccessBlock" => public::put_block(cloud, request, account).await,
         "GetBucketPolicy" => policy::get(cloud, request, account).await,
         "PutBucketPolicy" => policy::put(cloud, request, account).await,
         "DeleteBucketPolicy" => policy::delete(cloud, request, account).await,

@@ -1,13 +1,16 @@
 //! Public access: the settings that block it, and reads without credentials.
 
+use std::time::Instant;
+
 use http::{HeaderMap, StatusCode};
 use serde_json::Value as Json;
 
-use crate::aws::Cloud;
 use crate::aws::ec2::images::glob;
 use crate::aws::moto::Caller;
+use crate::aws::request::Request;
 use crate::aws::response::{AwsError, Response};
 use crate::aws::xml::Element;
+use crate::aws::{Cloud, caller};
 
 /// Path of `GetPublicAccessBlock` of S3 Control.
 pub(super) const ACCOUNT: &str = "/v20180820/configuration/publicAccessBlock";
@@ -36,6 +39,23 @@ async fn blocks(cloud: &Cloud, caller: Caller<'_>, bucket: &str, setting: &str) 
     tree.is_ok_and(|tree| tree.text_of(setting).eq_ignore_ascii_case("true"))
 }
 
+/// Returns the ID under which the state has the time at which a bucket accepts public policies.
+fn block_id(bucket: &str) -> String {
+    format!("public-access-block/{bucket}")
+}
+
+/// `PutPublicAccessBlock`: public policies stay blocked for a while (`resourceBucketPublicAccessBlockUpdate` in
+/// hashicorp/terraform-provider-aws).
+pub(super) async fn put_block(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
+    let was_blocked = blocks(cloud, caller(request, account), &request.bucket, "BlockPublicPolicy").await;
+    let response = cloud.moto.forward(request, account).await?;
+    if was_blocked && response.is_ok() {
+        let from = Instant::now() + cloud.config.timing.visible_after;
+        cloud.state().visible_from.insert(block_id(&request.bucket), from);
+    }
+    Ok(response)
+}
+
 fn allows_everybody(statement: &Json) -> bool {
     statement["Effect"] == "Allow" && (statement["Principal"] == "*" || statement["Principal"]["AWS"] == "*")
 }
@@ -43,7 +63,9 @@ fn allows_everybody(statement: &Json) -> bool {
 /// Rejects public policies that the settings block (S3 user guide, "Blocking public access to your Amazon S3 storage").
 pub(super) async fn check_policy(cloud: &Cloud, caller: Caller<'_>, bucket: &str, policy: &Json) -> Result<(), AwsError> {
     let is_public = policy["Statement"].as_array().into_iter().flatten().any(allows_everybody);
-    if !is_public || !blocks(cloud, caller, bucket, "BlockPublicPolicy").await {
+    let is_still_blocked = cloud.state().is_hidden(&block_id(bucket));
+    let is_blocked = is_public && (is_still_blocked || blocks(cloud, caller, bucket, "BlockPublicPolicy").await);
+    if !is_blocked {
         return Ok(());
     }
     let message = format!(

@@ -133,7 +133,8 @@ pub(crate) async fn publish(
     let client = &aws.clients().s3;
     let partition = &aws.identity().await?.partition;
     let make_public = async {
-        if !status.allows_public {
+        // Reads may not show yet that a new bucket blocks public policies.
+        if !status.allows_public || !status.is_readable {
             // Access by ACLs stays blocked.
             let block = PublicAccessBlockConfiguration::builder()
                 .block_public_acls(true)
@@ -153,6 +154,8 @@ pub(crate) async fn publish(
             let policy = public_policy(partition, name).to_string();
             aws.call(Api::S3, "s3:PutBucketPolicy", object.as_str())
                 .retry_not_found()
+                // The previous setting applies for a while. The code is `AccessDenied`.
+                .retry_message("BlockPublicPolicy")
                 .send(|| client.put_bucket_policy().bucket(name).policy(&policy).send())
                 .await?;
         }
