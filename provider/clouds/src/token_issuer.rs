@@ -60,6 +60,8 @@ pub fn issuer_documents(url: &str, keys: &str) -> BTreeMap<String, String> {
         "response_types_supported": ["id_token"],
         "subject_types_supported": ["public"],
         "id_token_signing_alg_values_supported": ["RS256"],
+        // Optional in OpenID Connect, but not for AWS (IAM user guide, "Create an OpenID Connect (OIDC) identity provider in IAM").
+        "claims_supported": ["aud", "iat", "iss", "sub"],
     });
     BTreeMap::from([(DISCOVERY.to_owned(), discovery.to_string()), (KEYS.to_owned(), keys.to_owned())])
 }

@@ -100,7 +100,10 @@ async fn verify(cloud: &Cloud, token: &Token<'_>) -> Result<(), AwsError> {
     let issuer = token.claim("iss");
     let read = async |url: &str| -> Option<Json> { serde_json::from_str(&public::read(cloud, url).await?).ok() };
     let discovery = read(&format!("{issuer}/.well-known/openid-configuration")).await.ok_or_else(unavailable)?;
-    if discovery["issuer"] != issuer {
+    // IAM user guide, "Create an OpenID Connect (OIDC) identity provider in IAM".
+    let lists =
+        ["claims_supported", "response_types_supported", "subject_types_supported", "id_token_signing_alg_values_supported"];
+    if discovery["issuer"] != issuer || !lists.iter().all(|name| discovery[*name].is_array()) {
         return Err(unavailable());
     }
     let keys = read(discovery["jwks_uri"].as_str().unwrap_or_default()).await.ok_or_else(unavailable)?;
