@@ -104,10 +104,10 @@ pub(crate) async fn ensure_route_table(
     })
 }
 
-/// Returns the target of the default route.
+/// Returns the target of the default route. It is empty for other kinds of targets, such as a transit gateway.
 pub(crate) fn default_route(table: &RouteTable) -> Option<&str> {
     let route = table.routes().iter().find(|route| route.destination_cidr_block() == Some(DEFAULT_DESTINATION))?;
-    route.gateway_id().or_else(|| route.nat_gateway_id())
+    Some(route.gateway_id().or_else(|| route.nat_gateway_id()).unwrap_or_default())
 }
 
 /// Returns the target of a route in the fields for internet gateways and for NAT gateways.
@@ -241,4 +241,22 @@ pub(crate) async fn delete_table(aws: &Aws, table: &RouteTable) -> Result<bool> 
         }
     }
     Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use aws_sdk_ec2::types::Route;
+
+    use super::*;
+
+    /// Otherwise, `CreateRoute` would fail with `RouteAlreadyExists`, and the route would stay.
+    #[test]
+    fn finds_a_default_route_with_any_target() {
+        let table = |destination: &str| {
+            let route = Route::builder().destination_cidr_block(destination).transit_gateway_id("tgw-1").build();
+            RouteTable::builder().routes(route).build()
+        };
+        assert_eq!(default_route(&table(DEFAULT_DESTINATION)), Some(""));
+        assert_eq!(default_route(&table("10.0.0.0/8")), None);
+    }
 }
