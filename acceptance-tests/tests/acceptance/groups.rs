@@ -397,6 +397,8 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement() {
     let (outcome, ()) = tokio::join!(workspace.apply(), autoscaler);
     outcome.unwrap().fails().says(&["Pool `elastic` shrank before its new nodes were ready"]);
     assert_eq!(instances(&world, "elastic").await, old);
+    let taints = assertions::taints(&workspace).await;
+    assert_eq!(taints.iter().filter(|taint| *taint == "inferadb.com/outdated:PreferNoSchedule").count(), 1, "{taints:?}");
 
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -15,10 +15,14 @@ use crate::diagnostics;
 /// Rounds of a roll besides those that its nodes need, for instances that were launching or interrupted at the wrong moment.
 const SPARE_ROUNDS: usize = 20;
 
+/// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in `pkg/instancegroups/instancegroups.go`).
+const OUTDATED_TAINT: &str = "inferadb.com/outdated:PreferNoSchedule";
+
 impl AppliedGroups<'_> {
     /// Deletes the surplus nodes of a pool, and replaces the outdated ones, up to `max_surge` at a time.
     pub(super) async fn roll(&self, pool: &str, max_surge: usize) -> Result<(), Diagnostics> {
         let mut groups = self.wait_for_nodes(pool).await?;
+        self.taint_outdated(pool, &groups).await?;
         // Each node needs a round to be detached, and one to be deleted.
         let nodes: usize = groups.of_pool(pool).map(|group| group.machines.len()).sum();
         for _ in 0..2 * nodes + SPARE_ROUNDS {
@@ -37,6 +41,20 @@ impl AppliedGroups<'_> {
         Err(Diagnostic::error(format!("Pool `{pool}` keeps getting outdated nodes"))
             .detail("Check that nothing else changes its Auto Scaling groups or launch templates. Then apply again.")
             .into())
+    }
+
+    /// Taints the outdated nodes of a pool. Removes the taint from the others, which have it if a failed change was reverted.
+    async fn taint_outdated(&self, pool: &str, groups: &Groups) -> Result<(), Diagnostics> {
+        let Some(spec) = self.specs.get(pool).and_then(|specs| specs.first()) else { return Ok(()) };
+        let nodes = self.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
+        let machines: Vec<&GroupMachine> = groups.of_pool(pool).flat_map(|group| &group.machines).collect();
+        let taint = [OUTDATED_TAINT.to_owned()];
+        for machine in machines {
+            let Some(node) = kubernetes_node(machine, &nodes) else { continue };
+            let planned: &[String] = if is_outdated(machine, &spec.revision, &spec.machine_types) { &taint } else { &[] };
+            self.operation.replace_taints(&node.name, &taint, planned).await.map_err(lifecycle_error)?;
+        }
+        Ok(())
     }
 
     /// Detaches up to `limit` surplus or outdated machines. Returns the IDs of those that need a replacement, or `None` if it detached none.
