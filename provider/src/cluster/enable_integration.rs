@@ -39,7 +39,7 @@ pub(super) async fn enable_integration(
     let Some(controller) = configs.controller() else { return Ok(()) };
     let operation = &cluster_context.operation(deadline)?;
     let mut without_controller = BTreeSet::new();
-    let nodes = if let (Some(issuer), Some(previous)) = (plan.oidc_issuer_url.as_str(), plan.previous_issuer_url.as_str()) {
+    if let (Some(issuer), Some(previous)) = (plan.oidc_issuer_url.as_str(), plan.previous_issuer_url.as_str()) {
         let running = running_configs(operation, existing).await;
         let mut issues_old_tokens = !cluster_context.recorder.current().0.has_integration();
         for machine in existing {
@@ -51,14 +51,12 @@ pub(super) async fn enable_integration(
         if issues_old_tokens {
             switch_issuer(cluster_context, operation, plan, existing, (issuer, previous)).await?;
         }
-        if without_controller.is_empty() { None } else { Some(operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?) }
-    } else {
-        None
-    };
-    let nodes = match nodes {
-        Some(nodes) => nodes,
+    }
+    let nodes = if without_controller.is_empty() {
         // The API can be down, because a change that this apply reverts has broken it.
-        None => operation.kubernetes.nodes().await.unwrap_or_default(),
+        operation.kubernetes.nodes().await.unwrap_or_default()
+    } else {
+        operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?
     };
     let pending = in_update_order(existing).into_iter().filter_map(|machine| Some((machine, kubernetes_node(machine, &nodes)?)));
     let pending: Vec<_> =

@@ -21,11 +21,11 @@ use talos::kubernetes::Node;
 pub(super) use self::apply::{AppliedGroups, apply_groups};
 pub(super) use self::desired::{DesiredGroup, GROUP_LABEL, SPOT_LABEL, SPOT_TAINT, desired_groups, node_template, revision};
 pub(super) use self::drift::add_drift;
+use super::machines::kubernetes_node_at;
 
-/// Returns the Kubernetes node of a machine. The node of a terminated machine can still have the same address, but is not ready.
+/// Returns the Kubernetes node of a machine.
 pub(super) fn kubernetes_node<'n>(machine: &GroupMachine, nodes: &'n BTreeMap<String, Node>) -> Option<&'n Node> {
-    let address = machine.private_ip?.to_string();
-    nodes.values().filter(|node| node.internal_ips.contains(&address)).max_by_key(|node| node.ready)
+    kubernetes_node_at(&machine.private_ip?.to_string(), nodes)
 }
 
 /// Returns whether a machine differs from those that have this revision and one of these types.

@@ -60,16 +60,20 @@ async fn predecessors(
     machines: &Machines,
     nodes: &BTreeMap<String, Node>,
 ) -> Result<BTreeSet<String>, Diagnostics> {
-    let mut predecessors = BTreeSet::new();
+    let mut candidates = BTreeMap::new();
     for machine in machines.values() {
         let (Some(ip), Some(address)) = (machine.private_ip, talos_address(machine)) else { continue };
         let ip = ip.to_string();
-        let candidates: Vec<&Node> = nodes.values().filter(|node| node.internal_ips.contains(&ip)).collect();
-        if candidates.len() > 1 {
-            let names = operation.node_names(std::slice::from_ref(&address)).await.map_err(lifecycle_error)?;
-            let others = candidates.into_iter().filter(|node| names.get(&address).is_some_and(|name| *name != node.name));
-            predecessors.extend(others.map(|node| node.name.clone()));
+        let with_ip: Vec<&Node> = nodes.values().filter(|node| node.internal_ips.contains(&ip)).collect();
+        if with_ip.len() > 1 {
+            candidates.insert(address, with_ip);
         }
+    }
+    let addresses: Vec<String> = candidates.keys().cloned().collect();
+    let mut predecessors = BTreeSet::new();
+    for (address, name) in operation.node_names(&addresses).await.map_err(lifecycle_error)? {
+        let others = candidates.get(&address).into_iter().flatten().filter(|node| node.name != name);
+        predecessors.extend(others.map(|node| node.name.clone()));
     }
     Ok(predecessors)
 }

@@ -155,7 +155,7 @@ pub(super) async fn check_groups(
 
 /// Returns whether a cluster has groups whose nodes get the instance profile that the provider has created.
 fn groups_use_managed_profile(model: &ClusterModel) -> bool {
-    let has_managed_profile = model.cloud_integration.known() == Some(&true) && model.worker_instance_profile.is_null();
+    let has_managed_profile = model.has_integration() && model.worker_instance_profile.is_null();
     has_managed_profile && desired_groups(model).is_some_and(|groups| !groups.is_empty())
 }
 

@@ -71,14 +71,18 @@ pub(crate) async fn of_cluster(
     cluster: &str,
     max_age: Duration,
 ) -> Result<ClusterInstances> {
-    let instances = aws.instances(max_age).await?;
+    Ok(of_cluster_in(&aws.instances(max_age).await?, anchor_id, scope, cluster))
+}
+
+/// Selects the instances with the tags of a cluster from an existing list.
+pub(crate) fn of_cluster_in(instances: &[Instance], anchor_id: &str, scope: &Scope, cluster: &str) -> ClusterInstances {
     let tagged = instances.iter().filter_map(|instance| Some((instance, machine(instance)?)));
     let mut tagged: Vec<_> = tagged.filter(|(_, machine)| belongs(&machine.tags, scope, cluster)).collect();
     tagged.sort_by(|(_, a), (_, b)| (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id)));
     let (originals, copies): (Vec<_>, Vec<_>) =
         tagged.into_iter().partition(|(instance, machine)| is_original(instance, machine, anchor_id));
     let machines = |tagged: Vec<(&Instance, Machine)>| tagged.into_iter().map(|(_, machine)| machine).collect();
-    Ok(ClusterInstances { machines: machines(originals), copies: machines(copies) })
+    ClusterInstances { machines: machines(originals), copies: machines(copies) }
 }
 
 /// Lists the copies of a cluster's machines, except terminated ones.

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use aws_sdk_ec2::types::{Filter, IamInstanceProfile, IamInstanceProfileAssociationState, IamInstanceProfileSpecification};
+use aws_sdk_ec2::types::{
+    Filter, IamInstanceProfile, IamInstanceProfileAssociationState, IamInstanceProfileSpecification, Instance,
+};
 use futures_util::future::try_join_all;
 
 use crate::aws::call::{Api, CONSISTENCY_TIMEOUT, Poll};
@@ -24,14 +26,8 @@ fn desired_name<'s>(state: Option<&'s IntegrationState>, machine: &Machine) -> O
 }
 
 /// Returns the machines that have another profile than `state` says. EC2 can change the profile of a stopped instance only if it has none.
-pub(super) async fn outdated(
-    aws: &Aws,
-    anchor: &AnchorResource,
-    state: Option<&IntegrationState>,
-    max_age: Duration,
-) -> Result<Vec<Machine>> {
-    let mut machines = instances::of_cluster(aws, &anchor.id, &anchor.scope, &anchor.name, max_age).await?.machines;
-    let all = aws.instances(max_age).await?;
+pub(super) fn outdated(all: &[Instance], anchor: &AnchorResource, state: Option<&IntegrationState>) -> Vec<Machine> {
+    let mut machines = instances::of_cluster_in(all, &anchor.id, &anchor.scope, &anchor.name).machines;
     machines.retain(|machine| {
         let instance = all.iter().find(|instance| instance.instance_id() == Some(&machine.id));
         let existing = instance.and_then(|instance| name(instance.iam_instance_profile()));
@@ -39,17 +35,17 @@ pub(super) async fn outdated(
             machine.status == MachineStatus::Running || (machine.status == MachineStatus::Stopped && existing.is_none());
         can_change && existing != desired_name(state, machine)
     });
-    Ok(machines)
+    machines
 }
 
-/// Gives all machines the profiles of `state`, or none. Returns once reads show them.
-pub(super) async fn update(aws: &Aws, anchor: &AnchorResource, state: Option<&IntegrationState>) -> Result<()> {
-    let mut machines = outdated(aws, anchor, state, FRESH).await?;
+/// Gives the machines in `all` the profiles of `state`, or none. Returns once reads show them.
+pub(super) async fn update(aws: &Aws, all: &[Instance], anchor: &AnchorResource, state: Option<&IntegrationState>) -> Result<()> {
+    let mut machines = outdated(all, anchor, state);
     try_join_all(machines.iter().map(|machine| set_profile(aws, machine, desired_name(state, machine)))).await?;
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     while let Some(machine) = machines.first() {
         poll.pause_or_timeout(&format!("the instance profile of machine `{}`", machine.id), "updated").await?;
-        machines = outdated(aws, anchor, state, FRESH).await?;
+        machines = outdated(&aws.instances(FRESH).await?, anchor, state);
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The tags by which controllers find the instances and subnets of a cluster (`tags.go` and `findELBSubnets` in `pkg/providers/v1` of
 //! kubernetes/cloud-provider-aws). Of the security groups, only the anchor has the cluster's tag: a node must have exactly one such group.
 
-use std::time::Duration;
+use aws_sdk_ec2::types::Instance;
 
 use crate::aws::client::Aws;
 use crate::aws::cluster::instances;
@@ -16,15 +16,22 @@ const INTERNAL_ROLE: &str = "kubernetes.io/role/internal-elb";
 /// Value of the cluster's tag on objects that outlive it.
 const SHARED: &str = "shared";
 
-async fn machines(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> Result<Vec<Machine>> {
-    let mut machines = instances::of_cluster(aws, &anchor.id, &anchor.scope, &anchor.name, max_age).await?.machines;
+fn machines(instances: &[Instance], anchor: &AnchorResource) -> Vec<Machine> {
+    let mut machines = instances::of_cluster_in(instances, &anchor.id, &anchor.scope, &anchor.name).machines;
     machines.retain(|machine| machine.status != MachineStatus::Terminated);
-    Ok(machines)
+    machines
 }
 
 /// Tags the existing machines and the subnets of the region.
-pub(super) async fn tag(aws: &Aws, anchor: &AnchorResource, region: &RegionState, cluster_tag: &str) -> Result<()> {
-    let (machines, all) = tokio::try_join!(machines(aws, anchor, FRESH), aws.all_subnets(FRESH))?;
+pub(super) async fn tag(
+    aws: &Aws,
+    instances: &[Instance],
+    anchor: &AnchorResource,
+    region: &RegionState,
+    cluster_tag: &str,
+) -> Result<()> {
+    let all = aws.all_subnets(FRESH).await?;
+    let machines = machines(instances, anchor);
     let untagged: Vec<String> =
         machines.into_iter().filter(|machine| !machine.tags.contains_key(cluster_tag)).map(|machine| machine.id).collect();
     tags::set_ec2_tags(aws, &untagged, &Tags::from([(cluster_tag.to_owned(), tags::OWNED.to_owned())])).await?;
@@ -50,7 +57,8 @@ pub(super) async fn tag(aws: &Aws, anchor: &AnchorResource, region: &RegionState
 
 /// Removes the cluster's tag from subnets, and from machines that still exist.
 pub(super) async fn untag(aws: &Aws, anchor: &AnchorResource, cluster_tag: &str) -> Result<()> {
-    let (machines, subnets) = tokio::try_join!(machines(aws, anchor, FRESH), aws.all_subnets(FRESH))?;
+    let (instances, subnets) = tokio::try_join!(aws.instances(FRESH), aws.all_subnets(FRESH))?;
+    let machines = machines(&instances, anchor);
     let subnets = subnets.iter().filter(|subnet| subnet.tags().iter().any(|tag| tag.key() == Some(cluster_tag)));
     let ids: Vec<String> =
         subnets.filter_map(|subnet| subnet.subnet_id.clone()).chain(machines.into_iter().map(|machine| machine.id)).collect();
@@ -58,10 +66,10 @@ pub(super) async fn untag(aws: &Aws, anchor: &AnchorResource, cluster_tag: &str)
 }
 
 /// Reports the objects of the cluster that have lost its tag.
-pub(super) async fn drift(aws: &Aws, anchor: &AnchorResource, cluster_tag: &str, max_age: Duration) -> Result<Vec<String>> {
+pub(super) fn drift(instances: &[Instance], anchor: &AnchorResource, cluster_tag: &str) -> Vec<String> {
     let group = (!anchor.tags.contains_key(cluster_tag)).then(|| "the security group of the nodes".to_owned());
-    let machines = machines(aws, anchor, max_age).await?;
+    let machines = machines(instances, anchor);
     let nodes = machines.iter().filter(|machine| !machine.tags.contains_key(cluster_tag));
     let objects = group.into_iter().chain(nodes.map(|machine| format!("node `{}`", machine.name())));
-    Ok(objects.map(|object| format!("{object} does not have the tag `{cluster_tag}`")).collect())
+    objects.map(|object| format!("{object} does not have the tag `{cluster_tag}`")).collect()
 }

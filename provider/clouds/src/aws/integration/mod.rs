@@ -23,7 +23,7 @@ use futures_util::future::try_join_all;
 pub(crate) use self::associations::UNKNOWN_PROFILE;
 pub(crate) use self::controller::CLOUD_CONTROLLER;
 use super::client::Aws;
-use super::inventory::CACHED;
+use super::inventory::{CACHED, FRESH};
 use super::tags::{self, Tags};
 use super::{anchors, iam_role, naming, token_issuer};
 use crate::{
@@ -84,11 +84,12 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource
         (!anchor.tags.contains_key(&desired.cluster_tag)).then(|| (desired.cluster_tag.clone(), tags::OWNED.to_owned()));
     tag_anchor(aws, anchor, others.iter().map(profile_tag).chain(cluster_tag).collect()).await?;
 
+    let instances = aws.instances(FRESH).await?;
     let managed = PROFILE_TAGS.into_iter().filter(|(role, _)| desired.profile(*role).is_managed);
     let profiles =
         managed.map(|(role, _)| instance_profiles::ensure(aws, desired, role, permissions_boundary.as_deref(), all, &spec.tags));
-    tokio::try_join!(try_join_all(profiles), discovery::tag(aws, anchor, &spec.region, &desired.cluster_tag))?;
-    associations::update(aws, anchor, Some(desired)).await?;
+    tokio::try_join!(try_join_all(profiles), discovery::tag(aws, &instances, anchor, &spec.region, &desired.cluster_tag))?;
+    associations::update(aws, &instances, anchor, Some(desired)).await?;
 
     for (role, _) in &replaced {
         instance_profiles::delete(aws, &naming::instance_profile(&anchor.id, *role)).await?;
@@ -131,7 +132,8 @@ async fn remove(aws: &Aws, anchor: &AnchorResource, existing: &IntegrationState)
             message: "pods have its tokens, but the state does not show it. Plan again with a refresh".to_owned(),
         });
     }
-    associations::update(aws, anchor, None).await?;
+    let instances = aws.instances(FRESH).await?;
+    associations::update(aws, &instances, anchor, None).await?;
     tokio::try_join!(delete_own_objects(aws, anchor, existing), token_issuer::delete(aws, anchor))?;
     let keys = [tags::TOKEN_ISSUER, tags::CONTROL_PLANE_PROFILE, tags::WORKER_PROFILE, &existing.cluster_tag];
     anchors::update_tags(aws, ResourceKind::Cluster, &anchor.id, &Tags::new(), &keys).await
@@ -166,14 +168,15 @@ pub(crate) async fn drift(aws: &Aws, anchor: &AnchorResource, max_age: Duration)
             drift.push(format!("the instance profile `{name}` or its role is missing"));
         }
     }
-    for machine in associations::outdated(aws, anchor, Some(&state), max_age).await? {
+    let instances = aws.instances(max_age).await?;
+    for machine in associations::outdated(&instances, anchor, Some(&state)) {
         drift.push(format!(
             "node `{}` does not have the instance profile `{}`",
             machine.name(),
             state.profile(machine.role).name
         ));
     }
-    drift.extend(discovery::drift(aws, anchor, &state.cluster_tag, max_age).await?);
+    drift.extend(discovery::drift(&instances, anchor, &state.cluster_tag));
     Ok(drift)
 }
 
