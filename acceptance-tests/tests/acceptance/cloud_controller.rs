@@ -218,5 +218,10 @@ async fn the_plan_reports_what_would_keep_nodes_from_working() {
     plan(without).await.fails().says(&["`delete_volumes` has no effect without `cloud_integration`"]);
 
     world.aws().set_instance_quota(Some(5));
-    plan(configuration(&world, "")).await.has_changes().warns(&["exceed the vCPU quota", "They need 12 vCPUs", "0 of 10"]);
+    let pool = "worker_pool {\nname = \"spot\"\nmachine_type = \"large\"\ncount = 3\nspot {\non_demand_base = 1\n}\n}";
+    plan(configuration(&world, pool))
+        .await
+        .has_changes()
+        .warns(&["new nodes exceed the vCPU quota", "They need 20 vCPUs", "0 of 10", "Running On-Demand Standard"])
+        .warns(&["new spot nodes exceed the vCPU quota", "They need 16 vCPUs", "Spot Instance Requests"]);
 }

@@ -111,6 +111,12 @@ async fn a_private_region_changes_its_gateways_but_not_its_topology() {
     let world = World::start().await;
     let zones = "zones = [\"us-east-1a\", \"us-east-1b\"]";
     let workspace = world.workspace(Kind::Terraform, &region(&world, zones));
+    // The quota is five addresses.
+    world.run_boto3("for _ in range(4): boto3.client('ec2').allocate_address(Domain='vpc')").await;
+    workspace.plan().await.unwrap().has_changes().warns(&["needs 2 public IP addresses", "only 1", "EC2-VPC Elastic IPs"]);
+    let release = "ec2 = boto3.client('ec2')\n\
+                   for it in ec2.describe_addresses()['Addresses']: ec2.release_address(AllocationId=it['AllocationId'])";
+    world.run_boto3(release).await;
     workspace.apply().await.unwrap().succeeds();
     let public = Configuration::region(world.cidr()).with(|it| it.region_extra = zones.to_owned());
     workspace.write("main.tf", &public.hcl()).unwrap();

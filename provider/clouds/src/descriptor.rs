@@ -38,6 +38,8 @@ pub struct Descriptor {
     pub ingress: Option<IngressLimits>,
     /// Limits of DNS health checks, for clouds that have them.
     pub health_checks: Option<HealthCheckLimits>,
+    /// The cloud's name of the quota on the public addresses of NAT gateways, for clouds that have one.
+    pub nat_address_quota: Option<&'static str>,
     /// Archive storage class of buckets, for clouds that have one.
     pub archive: Option<ArchiveClass>,
     /// Installers of Talos, for clouds whose machines upgrade it in place.

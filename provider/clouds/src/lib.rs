@@ -42,8 +42,8 @@ pub use integration::{
     CloudController, InstanceProfile, IntegrationApi, IntegrationSpec, IntegrationState, Volume, VolumePolicy,
 };
 pub use machine::{
-    ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType, RootDisk, UserDataTooLarge,
-    VcpuQuota, machine_name,
+    ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType, Pricing, RootDisk,
+    UserDataTooLarge, VcpuQuota, machine_name,
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use region::{

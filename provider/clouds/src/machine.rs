@@ -20,9 +20,9 @@ pub trait MachineApi: Send + Sync {
         Ok(None)
     }
 
-    /// Returns the quota that on-demand machines of this type count towards, if the cloud tells it.
-    async fn vcpu_quota(&self, machine_type: &str) -> Result<Option<VcpuQuota>> {
-        let _ = machine_type;
+    /// Returns the quota that machines of this type and pricing count towards, if the cloud tells it.
+    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+        let _ = (machine_type, pricing);
         Ok(None)
     }
 
@@ -270,6 +270,15 @@ pub struct MachineType {
     pub zones: Vec<String>,
     /// Whether it supports UEFI boot.
     pub boots_uefi: bool,
+}
+
+/// How a machine is paid for. Each kind has its own [`VcpuQuota`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Pricing {
+    /// At the list price.
+    OnDemand,
+    /// At a lower price, but the cloud can interrupt it.
+    Spot,
 }
 
 /// A limit on the virtual CPUs of an account in a cloud region.

@@ -129,7 +129,7 @@ pub(super) async fn create(
             check_new_cluster(cx, &connection, &region_id, plan, planned.as_ref(), &mut errors).await?;
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
             if let Some(planned) = &planned {
-                warn_about_quota(cx, connection.cloud.as_ref(), None, planned).await;
+                warn_about_quota(cx, connection.cloud.as_ref(), None, plan, planned).await;
             }
             etcd_snapshots::check_store(connection.cloud.as_ref(), None, plan, &mut errors).await?;
             etcd_snapshots::plan_restore(connection.cloud.as_ref(), plan, &mut errors).await;
@@ -210,7 +210,7 @@ pub(super) async fn update(
     }
     if let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await? {
         check_machine_types(cx, &connection, &region_id, Some(prior), plan, &planned, &mut errors).await?;
-        warn_about_quota(cx, connection.cloud.as_ref(), Some(prior), &planned).await;
+        warn_about_quota(cx, connection.cloud.as_ref(), Some(prior), plan, &planned).await;
         if !prior.has_integration() {
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
         }

@@ -1,4 +1,4 @@
-//! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand Instances.
+//! Service Quotas: `GetServiceQuota` for the virtual CPUs of standard On-Demand and Spot Instances.
 
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
@@ -10,15 +10,18 @@ use super::response::Response;
 
 /// Name of the service in signatures.
 pub(crate) const SERVICE: &str = "servicequotas";
+/// Codes of the quotas for On-Demand and for Spot Instances. The limit on instances applies to both.
+const CODES: [&str; 2] = ["L-1216C47A", "L-34B43A08"];
 /// The quota of accounts without a limit on instances. No test reaches it.
 const UNLIMITED: usize = 100_000;
 
 /// Returns the quota as errors of `RunInstances` report it: two virtual CPUs for each allowed instance.
 pub(crate) fn get(cloud: &Cloud, request: &Request) -> Response {
     let input: Json = serde_json::from_slice(&request.body).unwrap_or_default();
-    let (status, body) = if input["ServiceCode"] == "ec2" && input["QuotaCode"] == "L-1216C47A" {
+    let code = input["QuotaCode"].as_str().unwrap_or_default();
+    let (status, body) = if input["ServiceCode"] == "ec2" && CODES.contains(&code) {
         let value = cloud.state().instance_quota.map_or(UNLIMITED, |instances| instances * 2);
-        (StatusCode::OK, json!({ "Quota": { "ServiceCode": "ec2", "QuotaCode": "L-1216C47A", "Value": value } }))
+        (StatusCode::OK, json!({ "Quota": { "ServiceCode": "ec2", "QuotaCode": code, "Value": value } }))
     } else {
         (
             StatusCode::BAD_REQUEST,

@@ -50,7 +50,8 @@ pub(crate) struct Caches {
     pub(crate) oidc_providers: SharedRead<Vec<String>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
-    pub(crate) vcpu_quota: SharedRead<Option<VcpuQuota>>,
+    pub(crate) on_demand_quota: SharedRead<Option<VcpuQuota>>,
+    pub(crate) spot_quota: SharedRead<Option<VcpuQuota>>,
 }
 
 impl Caches {
@@ -69,7 +70,8 @@ impl Caches {
                 self.all_route_tables.invalidate();
                 self.instances.invalidate();
                 self.impaired.invalidate();
-                self.vcpu_quota.invalidate();
+                self.on_demand_quota.invalidate();
+                self.spot_quota.invalidate();
             }
             Api::Elb => {
                 self.load_balancers.invalidate();

@@ -71,6 +71,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         firewall_hint: "Route 53 checks the ingress load balancer from its own addresses. Add the CIDR blocks that AWS \
                         publishes for the service `ROUTE53_HEALTHCHECKS`.",
     }),
+    nat_address_quota: Some("EC2-VPC Elastic IPs"),
     archive: Some(ArchiveClass { name: "GLACIER_IR", minimum_days: 90 }),
     // With the extension `siderolabs/ecr-credential-provider`. Since v1.12, Sidero Labs builds its AMIs with this schematic
     // (`tools/cloud-image-uploader/options.go` in siderolabs/talos).

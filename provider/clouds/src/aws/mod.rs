@@ -57,8 +57,8 @@ use crate::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec,
     ExistingNetwork, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType, NetworkCheck, ObjectApi, OwnershipId,
-    RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology,
-    UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
+    Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
+    Topology, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
 };
 
 /// Returns a client for a region of AWS. Its first call gets the credentials.
@@ -198,8 +198,8 @@ impl MachineApi for Aws {
         cluster::machine_types::machine_type(self, name).await
     }
 
-    async fn vcpu_quota(&self, machine_type: &str) -> Result<Option<VcpuQuota>> {
-        cluster::quota::of_machine_type(self, machine_type).await
+    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+        cluster::quota::of_machine_type(self, machine_type, pricing).await
     }
 
     async fn image(&self, talos_version: &str, architecture: &str, image_id: Option<&str>) -> Result<Image> {

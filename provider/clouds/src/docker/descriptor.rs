@@ -47,6 +47,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     firewall: None,
     ingress: None,
     health_checks: None,
+    nat_address_quota: None,
     archive: None,
     talos_installer: None,
     cloud_controller: None,

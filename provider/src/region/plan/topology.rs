@@ -35,21 +35,22 @@ pub(super) async fn check_quota(cx: &PlanContext<ProviderData>, connection: &Con
     if topology(plan) != Some(Topology::Private) || !plan.network.is_null() {
         return;
     }
+    let Some(quota) = connection.cloud.cloud_region().descriptor().nat_address_quota else { return };
     let zones = plan.zones.known().map_or(0, Vec::len);
     let needed = if plan.single_nat_gateway.known() == Some(&true) { zones.min(1) } else { zones };
     match connection.cloud.free_nat_addresses().await {
         Ok(Some(free)) if free < needed => cx.warn(
             Diagnostic::warning(format!(
-                "The region needs {needed} Elastic IP addresses, but the account can allocate only {free}"
+                "The region needs {needed} public IP addresses, but the account can allocate only {free}"
             ))
-            .detail(
+            .detail(format!(
                 "The apply will fail, because each NAT gateway needs an address. Release unused addresses, increase the quota \
-                     \"EC2-VPC Elastic IPs\", or set `single_nat_gateway = true`.",
-            )
+                 \"{quota}\", or set `single_nat_gateway = true`."
+            ))
             .at(path!("topology")),
         ),
         Ok(_) => {}
-        Err(error) => tracing::info!(%error, "cannot check the quota of Elastic IP addresses"),
+        Err(error) => tracing::info!(%error, "cannot check the quota of public IP addresses"),
     }
 }
 

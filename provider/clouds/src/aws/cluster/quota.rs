@@ -1,15 +1,13 @@
-//! The quota on the virtual CPUs of On-Demand Instances (EC2 user guide, "On-Demand Instance quotas").
+//! The quotas on the virtual CPUs of instances (EC2 user guide, "On-Demand Instance quotas" and "Spot Instance quotas").
 
-use aws_sdk_ec2::types::{Filter, Instance};
+use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType};
 
 use super::machine_types::machine_type;
 use crate::aws::call::Api;
 use crate::aws::client::Aws;
 use crate::aws::inventory::{CACHED, pages};
-use crate::{Result, VcpuQuota};
+use crate::{Pricing, Result, VcpuQuota};
 
-const NAME: &str = "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances";
-const CODE: &str = "L-1216C47A";
 /// Families that start with one of these letters, but have a quota of their own.
 const OTHER_FAMILIES: [&str; 5] = ["dl", "hpc", "inf", "mac", "trn"];
 /// Maximum page size of `DescribeInstances`.
@@ -21,29 +19,39 @@ fn is_standard(machine_type: &str) -> bool {
 }
 
 /// Returns the quota for standard instance types, and `None` for others.
-pub(crate) async fn of_machine_type(aws: &Aws, name: &str) -> Result<Option<VcpuQuota>> {
+pub(crate) async fn of_machine_type(aws: &Aws, name: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
     // The default endpoint would report on another EC2 than a custom one.
     let is_elsewhere = aws.settings().endpoint("ec2").is_some() && aws.settings().endpoint("servicequotas").is_none();
     if is_elsewhere || !is_standard(name) {
         return Ok(None);
     }
     let shared = aws.clone();
-    Ok(*aws.caches().vcpu_quota.get(CACHED, || async move { read(&shared).await }).await?)
+    let cache = match pricing {
+        Pricing::OnDemand => &aws.caches().on_demand_quota,
+        Pricing::Spot => &aws.caches().spot_quota,
+    };
+    Ok(*cache.get(CACHED, || async move { read(&shared, pricing).await }).await?)
 }
 
-async fn read(aws: &Aws) -> Result<Option<VcpuQuota>> {
+async fn read(aws: &Aws, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+    let (name, code, lifecycle) = match pricing {
+        Pricing::OnDemand => ("Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances", "L-1216C47A", None),
+        Pricing::Spot => {
+            ("All Standard (A, C, D, H, I, M, R, T, Z) Spot Instance Requests", "L-34B43A08", Some(InstanceLifecycleType::Spot))
+        }
+    };
     let client = &aws.clients().service_quotas;
     let response = aws
-        .call(Api::ServiceQuotas, "servicequotas:GetServiceQuota", format!("quota `{NAME}`"))
-        .send(|| client.get_service_quota().service_code("ec2").quota_code(CODE).send())
+        .call(Api::ServiceQuotas, "servicequotas:GetServiceQuota", format!("quota `{name}`"))
+        .send(|| client.get_service_quota().service_code("ec2").quota_code(code).send())
         .await?;
     let Some(limit) = response.quota.and_then(|quota| quota.value) else { return Ok(None) };
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number, and the cast saturates")]
-    Ok(Some(VcpuQuota { name: NAME, limit: limit as u32, used: used(aws).await? }))
+    Ok(Some(VcpuQuota { name, limit: limit as u32, used: used(aws, lifecycle).await? }))
 }
 
-/// Counts the virtual CPUs of all instances in the account, whoever has created them.
-async fn used(aws: &Aws) -> Result<u32> {
+/// Counts the virtual CPUs of all instances in the account with this lifecycle, whoever has created them. On-Demand Instances have none.
+async fn used(aws: &Aws, lifecycle: Option<InstanceLifecycleType>) -> Result<u32> {
     let client = &aws.clients().ec2;
     let filter = Filter::builder().name("instance-state-name").values("pending").values("running").build();
     let reservations = pages(
@@ -57,7 +65,7 @@ async fn used(aws: &Aws) -> Result<u32> {
     let instances = reservations.await?.into_iter().flat_map(|reservation| reservation.instances.unwrap_or_default());
     let mut used = 0;
     for Instance { instance_type, instance_lifecycle, .. } in instances {
-        if let (Some(name), None) = (instance_type.filter(|name| is_standard(name.as_str())), instance_lifecycle) {
+        if let Some(name) = instance_type.filter(|name| is_standard(name.as_str()) && instance_lifecycle == lifecycle) {
             used += machine_type(aws, name.as_str()).await?.map_or(0, |machine_type| machine_type.vcpus);
         }
     }
