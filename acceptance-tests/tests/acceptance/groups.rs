@@ -376,7 +376,7 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement() {
 
     let own_profile = cluster(&world, &["worker_instance_profile = \"nodes\"", &elastic("spot {}")]);
     workspace.write("main.tf", &own_profile.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["Cannot set `worker_instance_profile`"]);
+    workspace.plan().await.unwrap().fails().says(&["Cannot set `worker_instance_profile`", "`count` instead of"]);
     workspace.write("main.tf", &cluster(&world, &[&elastic("spot {\non_demand_base = 1\n}")]).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes().warns(&["Change the share of Spot Instances in pool elastic"]);
 
@@ -421,6 +421,8 @@ async fn plans_refuse_pools_that_cannot_work() {
     let lines = [
         "kubernetes_api_allowed_cidrs = [\"198.51.100.0/24\"]",
         &pool("a", &[&long, &autoscaling(0, 1)]),
+        &pool("old", &["count = 1\nzones = [\"us-east-1e\"]", "spot {\ninstance_types = [\"t3.xlarge\"]\n}"])
+            .replace("\"large\"", "\"m4.xlarge\""),
         &pool(
             "b",
             &[
@@ -435,6 +437,7 @@ async fn plans_refuse_pools_that_cannot_work() {
         "cannot have the label `node-role.kubernetes.io/web`",
         "`m6g.2xlarge` is for `arm64`",
         "`m99.huge` does not exist",
+        "Instance type `t3.xlarge` is not available in `us-east-1e`",
         "`autoscaling` requires `cloud_integration`",
     ];
     refuses(cluster(&world, &lines).hcl().replace("cloud_integration = true", "cloud_integration = false"), &errors).await;

@@ -105,7 +105,8 @@ pub(crate) struct ClusterModel {
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) control_plane_instance_profile: Value<String>,
     /// Name of an existing IAM instance profile for the workers. Defaults to one that the provider creates. If you change it, the nodes keep
-    /// running, except for those of spot and autoscaling pools, which are replaced.
+    /// running, except for those of spot and autoscaling pools, which are replaced. You cannot set it while such pools use the
+    /// provider's profile: first apply with `count` instead of their `spot` and `autoscaling` blocks.
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) worker_instance_profile: Value<String>,
     /// ARN of an IAM policy to use as the permissions boundary of the roles that the provider creates for the nodes.

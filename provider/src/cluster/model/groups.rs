@@ -20,7 +20,7 @@ pub(crate) struct Spot {
     #[attr(optional, default = 0, validate = validators::worker_count)]
     pub(crate) on_demand_base: Value<i64>,
     /// Instance types to choose from in addition to `machine_type`, such as `t3a.2xlarge`. With more types, AWS interrupts fewer nodes. They
-    /// must have the architecture of `machine_type`. If you remove a type, its nodes are replaced.
+    /// must have the architecture of `machine_type`, and be available in all zones of the pool. If you remove a type, its nodes are replaced.
     #[attr(optional, computed, validate = instance_types)]
     pub(crate) instance_types: Value<Vec<Value<String>>>,
     /// Maximum price of a Spot Instance in US dollars per hour, such as `0.10`. Defaults to the On-Demand price. It applies to new nodes.

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clouds::{Cloud, ProviderType};
+use clouds::{Cloud, MachineType, ProviderType};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
+use super::machine_types::region_zones;
 use crate::capabilities;
 use crate::cluster::desired::DesiredNode;
 use crate::cluster::groups::{DesiredGroup, GROUP_LABEL, desired_groups, node_template, revision};
@@ -96,7 +97,8 @@ pub(super) async fn check_groups(
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let groups = desired_groups(plan).unwrap_or_default();
-    let cloud_region = parse_region_id(&plan.region_id)?.cloud_region;
+    let region_id = parse_region_id(&plan.region_id)?;
+    let cloud_region = &region_id.cloud_region;
     if groups.is_empty() || !cloud_region.descriptor().capabilities.groups.is_supported() {
         return Ok(());
     }
@@ -105,8 +107,9 @@ pub(super) async fn check_groups(
         errors.push(
             Diagnostic::error("Cannot set `worker_instance_profile` while spot or autoscaling pools exist")
                 .detail(
-                    "The provider would delete the instance profile that their launch templates use. Remove these pools in this apply, \
-                     and add them again in the next.",
+                    "The provider would delete the instance profile that their nodes use. First apply without `worker_instance_profile`, \
+                     and with `count` instead of the `spot` and `autoscaling` blocks. That moves the pods to on-demand nodes. Then set \
+                     `worker_instance_profile`, and add the blocks again.",
                 )
                 .at(path!("worker_instance_profile")),
         );
@@ -135,7 +138,7 @@ pub(super) async fn check_groups(
         }
     }
     // Without a connection, the topology is unknown too.
-    let Some(connection) = cx.provider.connection_if_known(&cloud_region).await? else { return Ok(()) };
+    let Some(connection) = cx.provider.connection_if_known(cloud_region).await? else { return Ok(()) };
     let cidrs = allowed_cidrs(&plan.kubernetes_api_allowed_cidrs);
     if !is_private && cidrs.is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE)) {
         errors.push(
@@ -148,7 +151,12 @@ pub(super) async fn check_groups(
         );
     }
     for group in changed_groups(prior, plan).values().filter(|group| !group.other_types.is_empty()) {
-        check_instance_types(cx, connection.cloud.as_ref(), group, errors).await?;
+        let zones = if group.node.zones.is_empty() {
+            region_zones(cx, &connection, &region_id).await?.unwrap_or_default()
+        } else {
+            group.node.zones.clone()
+        };
+        check_instance_types(cx, connection.cloud.as_ref(), group, &zones, errors).await?;
     }
     Ok(())
 }
@@ -159,11 +167,12 @@ fn groups_use_managed_profile(model: &ClusterModel) -> bool {
     has_managed_profile && desired_groups(model).is_some_and(|groups| !groups.is_empty())
 }
 
-/// Checks that all instance types exist and can boot the same image. Warns if the autoscaler would misjudge their size.
+/// Checks that all instance types exist in the zones of the pool and can boot the same image. Warns if the autoscaler would misjudge their size.
 async fn check_instance_types(
     cx: &PlanContext<ProviderData>,
     cloud: &dyn Cloud,
     group: &DesiredGroup,
+    zones: &[String],
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let attribute = group.node.config_path().attribute("spot").attribute("instance_types");
@@ -186,6 +195,7 @@ async fn check_instance_types(
                 other.architecture, first.architecture
             ))),
             Some(other) => {
+                errors.extend(unavailable_in_zones(first, other, zones).map(|error| error.at(attribute.clone())));
                 let has_less_memory = other.memory_mib * 1000 < first.memory_mib * (1000 - MEMORY_TOLERANCE);
                 if group.is_autoscaled && (other.vcpus < first.vcpus || has_less_memory) {
                     cx.warn(
@@ -201,6 +211,16 @@ async fn check_instance_types(
         }
     }
     Ok(())
+}
+
+/// Returns the error for an instance type that a group could not launch. A pool has a group in each of its zones that offers `machine_type`.
+fn unavailable_in_zones(machine_type: &MachineType, other: &MachineType, zones: &[String]) -> Option<Diagnostic> {
+    let missing = zones.iter().filter(|zone| machine_type.zones.contains(zone) && !other.zones.contains(zone));
+    let missing: Vec<String> = missing.map(|zone| format!("`{zone}`")).collect();
+    (!missing.is_empty()).then(|| {
+        Diagnostic::error(format!("Instance type `{}` is not available in {}", other.name, missing.join(", ")))
+            .detail("Remove it from `instance_types`, or set `zones` to zones that offer all types of the pool.")
+    })
 }
 
 /// Checks that the groups can tell the autoscaler the labels and taints of their nodes.

@@ -104,7 +104,8 @@ fn missing_zones(
 ) -> Option<Diagnostic> {
     let zones = if node.zones.is_empty() { region_zones? } else { &node.zones };
     let (available, missing): (Vec<&String>, Vec<&String>) = zones.iter().partition(|zone| machine_type.zones.contains(zone));
-    let required = count.min(zones.len());
+    // A spot or autoscaling pool has a group in each of its `zones`, whatever its size.
+    let required = if node.in_group && !node.zones.is_empty() { zones.len() } else { count.min(zones.len()) };
     if available.len() >= required {
         return None;
     }
@@ -165,6 +166,10 @@ mod tests {
     use super::*;
 
     fn check(zones: &[&str], count: usize) -> String {
+        check_node(zones, count, false)
+    }
+
+    fn check_node(zones: &[&str], count: usize, in_group: bool) -> String {
         let owned = |zones: &[&str]| zones.iter().map(|zone| (*zone).to_owned()).collect::<Vec<_>>();
         let node = DesiredNode {
             role: MachineRole::ControlPlane,
@@ -179,7 +184,7 @@ mod tests {
             annotations: BTreeMap::new(),
             taints: Vec::new(),
             patches: Vec::new(),
-            in_group: false,
+            in_group,
         };
         let machine_type = MachineType {
             name: "m9.large".to_owned(),
@@ -198,6 +203,8 @@ mod tests {
     fn nodes_are_never_spread_over_fewer_zones_than_configured() {
         assert_eq!(check(&[], 1), "", "one node needs one zone");
         assert_eq!(check(&["a", "b"], 3), "");
+        assert_eq!(check(&["a", "b", "c"], 2), "");
+        assert!(check_node(&["a", "b", "c"], 2, true).contains("`m9.large` is not available in `c`"), "each zone has a group");
         insta::assert_snapshot!(check(&[], 3), @"control_plane.zones: Machine type `m9.large` is not available in `c`: It is available in `a`, `b`, so the nodes of the control plane would be in 2 instead of 3 zones. Choose another `machine_type`, or set `zones` to the available ones.");
         insta::assert_snapshot!(check(&["c"], 1), @"control_plane.zones: Machine type `m9.large` is not available in `c`: It is available in `a`, `b`. Change `zones` or `machine_type`.");
     }
