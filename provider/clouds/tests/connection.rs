@@ -109,6 +109,7 @@ fn a_configured_profile_overrides_keys_in_the_environment() {
     assert!(message.contains("account 111111111111"), "{message}");
     let message = account("absent");
     assert!(!message.contains("222222222222"), "{message}");
+    assert!(message.contains("profile `absent` was not defined"), "{message}");
     assert!(message.contains("- the profile `absent` in ~/.aws/config and ~/.aws/credentials"), "{message}");
 }
 

@@ -3,7 +3,8 @@
 use super::caches::Identity;
 use super::call::Api;
 use super::client::Aws;
-use crate::Result;
+use super::missing_credentials;
+use crate::{Error, Result};
 
 impl Aws {
     /// Returns the owner of the credentials. Asks STS once, unless the credentials name the account and the settings trust them.
@@ -12,7 +13,7 @@ impl Aws {
             .identity
             .get_or_try_init(|| async {
                 if self.settings().skip_credentials_validation
-                    && let Some(account) = self.clients().account_of_credentials().await
+                    && let Some(account) = self.account_of_credentials().await?
                 {
                     return Ok(Identity { account, partition: partition(self.region()).to_owned() });
                 }
@@ -26,6 +27,15 @@ impl Aws {
                 Ok(Identity { account, partition })
             })
             .await
+    }
+
+    /// Fails without credentials. A later call could not explain why, because the SDK reports the error of a profile only once.
+    async fn account_of_credentials(&self) -> Result<Option<String>> {
+        let account = self.clients().account_of_credentials().await;
+        account.map_err(|error| Error::MissingCredentials {
+            cloud: "AWS",
+            message: missing_credentials::explain(self.settings(), &error),
+        })
     }
 }
 

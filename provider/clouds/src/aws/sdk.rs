@@ -9,6 +9,7 @@ use aws_config::sts::AssumeRoleProvider;
 use aws_config::timeout::TimeoutConfig;
 use aws_config::{BehaviorVersion, Region, SdkConfig};
 use aws_credential_types::provider::SharedCredentialsProvider;
+use aws_credential_types::provider::error::CredentialsError;
 use aws_smithy_http_client::Connector;
 use aws_smithy_http_client::proxy::ProxyConfig;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
@@ -252,12 +253,12 @@ async fn http_client(settings: &AwsSettings) -> Result<Option<SharedHttpClient>>
 
 impl SdkClients {
     /// Returns the account that the credentials name, if they do.
-    pub(crate) async fn account_of_credentials(&self) -> Option<String> {
+    pub(crate) async fn account_of_credentials(&self) -> std::result::Result<Option<String>, CredentialsError> {
         use aws_credential_types::provider::ProvideCredentials;
 
-        let provider = self.config.credentials_provider()?;
-        let credentials = provider.provide_credentials().await.ok()?;
-        credentials.account_id().map(|account| account.as_str().to_owned())
+        let Some(provider) = self.config.credentials_provider() else { return Ok(None) };
+        let credentials = provider.provide_credentials().await?;
+        Ok(credentials.account_id().map(|account| account.as_str().to_owned()))
     }
 }
 
