@@ -134,6 +134,18 @@ impl Patch {
         errors
     }
 
+    /// Returns whether the patch sets the kubelet's `CredentialProviderConfig`, or a part of it.
+    pub fn sets_credential_providers(&self) -> bool {
+        const PATH: &[&str] = &["machine", "kubelet", "credentialProviderConfig"];
+        match &self.content {
+            Content::Merge(documents) => documents.iter().any(|document| {
+                let is_separate = document.id.kind == "KubeCredentialProviderConfig";
+                document.rest.as_ref().is_some_and(|rest| is_separate || rest.at(PATH).is_some())
+            }),
+            Content::Operations(operations) => operations.iter().any(|operation| operation.sets(PATH)),
+        }
+    }
+
     /// Returns the config with the patch applied.
     pub fn apply_to(&self, config: &MachineConfig) -> Result<MachineConfig, ApplyError> {
         let mut documents = config.documents().clone();

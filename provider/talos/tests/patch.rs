@@ -282,3 +282,25 @@ fn random_patches_have_the_same_result_as_in_talos() {
     different.truncate(200);
     assert!(different.is_empty(), "{} differ:\n{}", different.len(), different.join("\n\n"));
 }
+
+#[test]
+fn finds_patches_that_set_credential_providers() {
+    let sets = |version: &str, text: &str| {
+        Patch::parse(text, &TalosVersion::parse(version).unwrap()).unwrap().sets_credential_providers()
+    };
+    assert!(sets("v1.14.1", "apiVersion: v1alpha1\nkind: KubeCredentialProviderConfig\nconfiguration: {kind: a}"));
+    for text in [
+        "machine: {kubelet: {credentialProviderConfig: {kind: a}}}",
+        "- {op: add, path: /machine/kubelet, value: {credentialProviderConfig: {kind: a}}}",
+        "- {op: add, path: /machine/kubelet/credentialProviderConfig/kind, value: a}",
+    ] {
+        assert!(sets("v1.11.5", text), "{text}");
+    }
+    for text in [
+        "# No credentialProviderConfig.\nmachine: {nodeLabels: {a: credentialProviderConfig}}",
+        "- {op: add, path: /machine/kubelet, value: {image: a}}",
+        "- {op: remove, path: /machine/kubelet/credentialProviderConfig}",
+    ] {
+        assert!(!sets("v1.11.5", text), "{text}");
+    }
+}

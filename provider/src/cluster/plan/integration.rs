@@ -2,6 +2,7 @@
 
 use clouds::{Cloud, CloudController};
 use talos::config::{Component, MachineConfig};
+use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
@@ -107,24 +108,27 @@ fn default_ecr_credentials(controller: &CloudController, config: &ClusterModel) 
     if config.image.is_unknown() || config.schematic_id.is_unknown() || config.worker_pool.is_unknown() {
         return None;
     }
+    let version = TalosVersion::parse(config.talos_version.as_str()?).ok()?;
+    // Another check reports invalid patches.
+    let configures = |text: &String| Patch::parse(text, &version).is_ok_and(|patch| patch.sets_credential_providers());
     let mut is_configured = false;
     for (_, patches) in patch_lists(config) {
-        let configures = |patch: &String| patch.to_lowercase().contains("credentialproviderconfig");
         is_configured |= crate::values::strings(patches)?.iter().any(configures);
     }
-    let version = TalosVersion::parse(config.talos_version.as_str()?).ok()?;
-    let is_official = config.image.is_null() && config.schematic_id.is_null();
-    Some(is_official && version.minor() >= controller.credential_provider_since && !is_configured)
+    Some(has_official_image(config) && version.minor() >= controller.credential_provider_since && !is_configured)
+}
+
+/// Returns whether the nodes boot an official image, to which `extensions` can add.
+fn has_official_image(config: &ClusterModel) -> bool {
+    config.image.is_null() && config.schematic_id.is_null()
 }
 
 /// Refuses the credential provider for official images that do not have its program. The kubelet would not start.
 fn check_official_image(controller: &CloudController, config: &ClusterModel) -> Result<(), Diagnostic> {
-    let is_official = config.image.is_null()
-        && config.schematic_id.is_null()
-        && extension_names(&config.extensions).is_some_and(|names| names.is_empty());
+    let has_no_extensions = extension_names(&config.extensions).is_some_and(|names| names.is_empty());
     let version = config.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok());
     match version.filter(|version| version.minor() < controller.credential_provider_since) {
-        Some(version) if is_official && config.ecr_credentials.known() == Some(&true) => {
+        Some(version) if has_official_image(config) && has_no_extensions && config.ecr_credentials.known() == Some(&true) => {
             Err(Diagnostic::error(format!("The official images of Talos {version} cannot log in to ECR"))
                 .detail("Add `siderolabs/ecr-credential-provider` to `extensions`, or remove `ecr_credentials`.")
                 .at(path!("ecr_credentials")))

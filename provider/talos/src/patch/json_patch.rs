@@ -35,6 +35,20 @@ struct Pointer {
     parts: Vec<String>,
 }
 
+impl Operation {
+    /// Returns whether the operation sets the value at a path of keys, or a part of it.
+    pub(super) fn sets(&self, path: &[&str]) -> bool {
+        let own: Vec<&str> = self.path.parts.iter().map(String::as_str).collect();
+        match &self.op {
+            Op::Add(value) | Op::Replace(value) => {
+                own.starts_with(path) || path.strip_prefix(own.as_slice()).is_some_and(|rest| value.at(rest).is_some())
+            }
+            Op::Move(_) | Op::Copy(_) => own.starts_with(path),
+            Op::Remove | Op::Test(_) => false,
+        }
+    }
+}
+
 impl Op {
     fn name(&self) -> &'static str {
         match self {
