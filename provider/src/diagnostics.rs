@@ -52,7 +52,7 @@ fn detail(error: &Error, next_run: &str) -> String {
         ),
         Error::Unreachable { endpoint, message } => format!("{endpoint} does not respond: {message}."),
         Error::Settings { setting, message } => {
-            let location = if setting.starts_with("AWS_") {
+            let location = if setting.starts_with(char::is_uppercase) {
                 "the environment"
             } else {
                 "the provider configuration, or in the environment if it comes from there"

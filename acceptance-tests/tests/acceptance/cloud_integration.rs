@@ -92,7 +92,7 @@ async fn accounts_without_public_buckets_use_another_web_server() {
     let world = World::start().await;
     world.aws().set_public_buckets_blocked(true);
     let workspace = world.workspace(Kind::OpenTofu, &configuration(&world, ""));
-    workspace.plan().await.unwrap().fails().says(&["The AWS account blocks public buckets", "oidc_issuer_url"]);
+    workspace.plan().await.unwrap().fails().says(&["The account blocks public buckets", "oidc_issuer_url"]);
 
     let issuer = "https://oidc.example.com/demo";
     workspace.write("main.tf", &configuration(&world, &format!("oidc_issuer_url = \"{issuer}\"")).hcl()).unwrap();

@@ -97,7 +97,7 @@ pub(super) fn not_initialized(controller: &Controller, error: lifecycle::Error) 
     }
     Diagnostic::error("The cloud controller manager has not initialized the nodes")
         .detail(format!(
-            "{error}\n\nNew nodes run no workloads until it does. Read its log with `kubectl -n kube-system logs daemonset/{}`. If AWS denies its \
+            "{error}\n\nNew nodes run no workloads until it does. Read its log with `kubectl -n kube-system logs daemonset/{}`. If the cloud denies its \
              requests, check `permissions_boundary` and `control_plane_instance_profile`. Then apply again.",
             controller.cloud.name
         ))

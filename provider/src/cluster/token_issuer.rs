@@ -1,4 +1,4 @@
-//! The issuer of service-account tokens, which AWS trusts so that pods can assume IAM roles.
+//! The issuer of service-account tokens, which the cloud trusts so that pods can assume roles.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::region_context::RegionContext;
 use crate::diagnostics;
 use crate::values::string_map;
 
-/// Publishes the documents of the issuer and registers it in IAM, if the cluster has `cloud_integration`. Sets its attributes in the plan.
+/// Publishes the documents of the issuer and registers it with the cloud, if the cluster has `cloud_integration`. Sets its attributes in the plan.
 pub(super) async fn apply(
     region_context: &RegionContext,
     cluster: &ClusterState,
@@ -38,8 +38,8 @@ pub(super) async fn apply(
 /// Returns the public keys of the cluster's service accounts.
 fn public_keys(bundle: &SecretsBundle) -> Result<String, Diagnostics> {
     bundle.service_account_keys().map_err(|error| {
-        Diagnostic::error("Pods of this cluster cannot assume IAM roles")
-            .detail(format!("AWS cannot verify their tokens: {error}. Set `cloud_integration = false`."))
+        Diagnostic::error("Pods of this cluster cannot assume roles")
+            .detail(format!("The cloud cannot verify their tokens: {error}. Set `cloud_integration = false`."))
             .at(tf_provider::path!("cloud_integration"))
             .into()
     })

@@ -72,6 +72,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
                         publishes for the service `ROUTE53_HEALTHCHECKS`.",
     }),
     nat_address_quota: Some("EC2-VPC Elastic IPs"),
+    default_group_role: Some(super::cluster::groups::DEFAULT_ROLE),
     archive: Some(ArchiveClass { name: "GLACIER_IR", minimum_days: 90 }),
     // With the extension `siderolabs/ecr-credential-provider`. Since v1.12, Sidero Labs builds its AMIs with this schematic
     // (`tools/cloud-image-uploader/options.go` in siderolabs/talos).

@@ -48,6 +48,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     ingress: None,
     health_checks: None,
     nat_address_quota: None,
+    default_group_role: None,
     archive: None,
     talos_installer: None,
     cloud_controller: None,

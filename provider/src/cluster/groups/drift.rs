@@ -27,21 +27,21 @@ pub(in crate::cluster) async fn add_drift(
         let revision = configs.as_ref().and_then(|configs| revision(state, configs, &desired.node).ok());
         let groups: Vec<&Group> = existing.of_pool(pool).collect();
         if groups.is_empty() {
-            drift.insert(format!("pool `{pool}` has no Auto Scaling groups"));
+            drift.insert(format!("pool `{pool}` has no groups"));
         }
         for group in &groups {
             let missing = group.pool_zones.iter().filter(|zone| !groups.iter().any(|group| group.zone == **zone));
-            drift.extend(missing.map(|zone| format!("pool `{pool}` has no Auto Scaling group in `{zone}`")));
+            drift.extend(missing.map(|zone| format!("pool `{pool}` has no group in `{zone}`")));
             let cloud = cloud.cloud_region().provider_type;
             let differences = differences(cloud, state, desired, revision.as_deref(), group);
-            drift.extend(differences.map(|text| format!("Auto Scaling group `{}` {text}", group.id)));
+            drift.extend(differences.map(|text| format!("group `{}` {text}", group.id)));
             if groups.iter().any(|other| other.pool_zones != group.pool_zones) {
                 drift.insert(format!("a change of the zones of pool `{pool}` was interrupted"));
             }
         }
     }
     let surplus = existing.groups.iter().filter(|group| !desired.contains_key(&group.pool));
-    drift.extend(surplus.map(|group| format!("Auto Scaling group `{}` belongs to no pool", group.id)));
+    drift.extend(surplus.map(|group| format!("group `{}` belongs to no pool", group.id)));
     drift.extend(existing.detached.iter().map(|it| format!("the deletion of `{}` in pool `{}` was interrupted", it.id, it.pool)));
     if let Some(all) = state.drift.known_mut() {
         all.extend(drift.into_iter().map(Into::into));
@@ -60,7 +60,8 @@ fn differences(
     let part = pool.in_zone(&group.zone, &group.pool_zones);
     let has_outdated = group.machines.iter().any(|machine| is_outdated(machine, &group.revision, &group.machine_types));
     // The cloud does not report its default role.
-    let role = state.autoscaling_role_arn.as_str().filter(|arn| !arn.ends_with("/AWSServiceRoleForAutoScaling"));
+    let is_default = |role: &str| cloud.descriptor().default_group_role.is_some_and(|end| role.ends_with(end));
+    let role = state.autoscaling_role_arn.as_str().filter(|role| !is_default(role));
     [
         (!pool.node.zones.is_empty() && !pool.node.zones.contains(&group.zone), "is in no zone of its pool"),
         (group.size != part.size, "has other size limits"),

@@ -35,7 +35,7 @@ impl AppliedGroups<'_> {
             check_replacements(pool, &replaced, &before, &groups)?;
         }
         Err(Diagnostic::error(format!("Pool `{pool}` keeps getting outdated nodes"))
-            .detail("Check that nothing else changes its Auto Scaling groups or launch templates. Then apply again.")
+            .detail("Check that nothing else changes its groups or their templates. Then apply again.")
             .into())
     }
 
@@ -131,7 +131,7 @@ fn check_replacements(pool: &str, replaced: &[String], before: &Groups, after: &
     Err(Diagnostic::error(format!("Pool `{pool}` shrank before its new nodes were ready"))
         .detail(
             "The old nodes still run. The cluster autoscaler shrinks a group whose instances do not launch or do not register. Check its log and \
-             the activity history of the pool's Auto Scaling groups. Fix the cause first, because the next apply drains the nodes that this one \
+             the activity history of the pool's groups. Fix the cause first, because the next apply drains the nodes that this one \
              has detached.",
         )
         .into())

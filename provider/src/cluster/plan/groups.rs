@@ -119,7 +119,7 @@ pub(super) async fn check_groups(
         if lacks_integration && group.is_autoscaled {
             errors.push(
                 Diagnostic::error("`autoscaling` requires `cloud_integration`")
-                    .detail("The cluster autoscaler needs an IAM role, and the provider IDs of the nodes. Set `cloud_integration = true`.")
+                    .detail("The cluster autoscaler needs a role in the cloud, and the provider IDs of the nodes. Set `cloud_integration = true`.")
                     .at(path.clone().attribute("autoscaling")),
             );
         } else if lacks_integration && prior.and_then(|prior| prior.pool(name)).is_none_or(|pool| pool.spot.is_null()) {
@@ -281,7 +281,7 @@ pub(super) fn warn_about_groups(
         let on_demand_base = |group: &DesiredGroup| group.spot.as_ref().map(|spot| spot.on_demand_base);
         if on_demand_base(old) != on_demand_base(group) {
             lines.push(format!(
-                "- Change the share of Spot Instances in pool {name} (AWS replaces nodes, and only the node termination handler drains them)"
+                "- Change the share of Spot Instances in pool {name} (the cloud replaces nodes, and only the node termination handler drains them)"
             ));
         }
         if old.node.zones != group.node.zones {

@@ -236,7 +236,7 @@ fn names_node(config: &MachineConfig) -> bool {
 pub(super) fn check_config(configs: &ConfigGenerator<'_>, node: &DesiredNode, config: &MachineConfig) -> Result<(), Diagnostic> {
     let Some(controller) = configs.controller() else { return Ok(()) };
     let conflict = if names_node(config) {
-        "sets the hostname, but the cloud controller manager finds an instance by the name that AWS gives it"
+        "sets the hostname, but the cloud controller manager finds an instance by the name that the cloud gives it"
     } else if !config.has_external_cloud_provider() {
         "disables `cluster.externalCloudProvider`"
     } else if node.is_control_plane() && !controller.is_in(config) {
@@ -267,11 +267,11 @@ pub(super) async fn check_public_buckets(
     match cloud.allows_public_buckets().await {
         Ok(true) => {}
         Ok(false) => errors.push(
-            Diagnostic::error("The AWS account blocks public buckets")
+            Diagnostic::error("The account blocks public buckets")
                 .detail(
-                    "AWS reads the public keys of the cluster from a public bucket, so that pods can assume IAM roles. Allow public bucket \
-                     policies in the account's settings for S3. Or set `oidc_issuer_url` to an `https` URL where you publish \
-                     `oidc_documents`, such as a CloudFront distribution. Or set `cloud_integration = false`.",
+                    "The cloud reads the public keys of the cluster from a public bucket, so that pods can assume roles. Allow public bucket \
+                     policies in the account's settings. Or set `oidc_issuer_url` to an `https` URL where you publish `oidc_documents`, \
+                     such as that of a CDN. Or set `cloud_integration = false`.",
                 )
                 .at(path!("cloud_integration")),
         ),

@@ -26,7 +26,7 @@ use crate::{ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeT
 /// The process that moves instances between zones.
 const ZONE_REBALANCING: &str = "AZRebalance";
 /// End of the ARN of the service-linked role that Auto Scaling uses by default.
-const DEFAULT_ROLE: &str = "role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
+pub(crate) const DEFAULT_ROLE: &str = "role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
 
 /// Returns the name of a group and of its launch template. Both are unique in the account and region, and can have 128 characters.
 fn group_name(anchor_id: &str, cluster: &str, pool: &str, zone: &str) -> String {
