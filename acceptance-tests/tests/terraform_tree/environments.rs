@@ -129,6 +129,9 @@ async fn creates_and_destroys_production() {
     }
     assert_documented_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1", &first).await;
     assert_documented_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1", &second).await;
+    let (arns, urls) = (tree.output(PRODUCTION, "oidc_provider_arn").await, tree.output(PRODUCTION, "oidc_issuer_url").await);
+    let (_, issuer) = arns["sfo1"].as_str().unwrap().split_once(":oidc-provider/").unwrap();
+    assert_eq!(urls["sfo1"], format!("https://{issuer}"));
     assert_eq!(tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"], "inferadb-production-sfo1-loki");
     assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
     assert_eq!(

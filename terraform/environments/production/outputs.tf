@@ -30,6 +30,16 @@ output "roles" {
   }
 }
 
+output "oidc_provider_arn" {
+  description = "ARN of the cluster's OIDC provider by region, for the module `pod-role`."
+  value       = { for name, stack in module.stack : name => stack.oidc_provider_arn }
+}
+
+output "oidc_issuer_url" {
+  description = "URL of the issuer of service-account tokens by region."
+  value       = { for name, stack in module.stack : name => stack.oidc_issuer_url }
+}
+
 output "oidc_documents" {
   description = "Documents that you must publish at `oidc_issuer_url`, by region and path. Only for regions that set it."
   value       = { for name, stack in module.stack : name => stack.oidc_documents if var.regions[name].oidc_issuer_url != null }

@@ -58,6 +58,11 @@ output "oidc_provider_arn" {
   value       = module.cluster.oidc_provider_arn
 }
 
+output "oidc_issuer_url" {
+  description = "URL of the issuer of service-account tokens, or `null` without `cloud_integration`."
+  value       = module.cluster.oidc_issuer_url
+}
+
 output "oidc_documents" {
   description = "Documents that must be public at `oidc_issuer_url`, by path."
   value       = module.cluster.oidc_documents
