@@ -87,14 +87,18 @@ impl<'a> Progress<'a> {
         }
     }
 
-    fn show_message(&self, message: &Json) {
+    fn show_message(&mut self, message: &Json) {
         let text = message["@message"].as_str().unwrap_or_default();
         match message["type"].as_str() {
             Some("planned_change" | "apply_start") => self.console.step(text),
             Some("apply_complete" | "change_summary") => self.console.complete(text),
             Some("diagnostic") => {
-                self.console.step(text);
                 let detail = message["diagnostic"]["detail"].as_str().unwrap_or_default();
+                // Terraform plans each resource again during the apply, and repeats the warnings of the plan.
+                if !self.printed.insert(format!("{text}\n{detail}")) {
+                    return;
+                }
+                self.console.step(text);
                 for line in detail.lines() {
                     self.console.detail(line);
                 }
