@@ -1,7 +1,8 @@
 //! EC2 Auto Scaling, for groups in one subnet with a mixed instances policy. moto is not used, because its instances would run no nodes.
 //!
 //! [`settings`] validates groups, [`describe`] returns them, and [`scaling`] launches and terminates their instances. Unless a comment names
-//! another source, the rules are from the Auto Scaling API reference.
+//! another source, the rules are from the Auto Scaling API reference. It lists `AlreadyExists`, `LimitExceeded` and `ResourceInUse` with their
+//! actions. Other invalid requests get `ValidationError` from its "Common Errors". AWS does not document the messages.
 
 mod describe;
 mod group;
@@ -31,7 +32,8 @@ fn key(request: &Request, account: &str, name: Option<&str>) -> Key {
     (account.to_owned(), request.region.clone(), name.unwrap_or_default().to_owned())
 }
 
-/// Returns a group, unless it is being deleted.
+/// Returns a group, unless it is being deleted. Clients recognize a missing group by "not found" in the message
+/// (`internal/service/autoscaling/lifecycle_hook.go` of hashicorp/terraform-provider-aws).
 fn find<'s>(state: &'s mut State, key: &Key) -> Result<&'s mut Group, AwsError> {
     match state.groups.get_mut(key) {
         Some(group) if group.is_deleted => Err(invalid(format!("AutoScalingGroup {} is pending delete.", key.2))),
@@ -69,7 +71,10 @@ fn change(group: &mut Group, action: &str, parameters: &Parameters) -> Result<()
         "SuspendProcesses" => group.suspended.extend(parameters.list("ScalingProcesses").into_iter().map(str::to_owned)),
         "ResumeProcesses" => group.suspended.retain(|name| !parameters.list("ScalingProcesses").contains(&name.as_str())),
         "PutLifecycleHook" => group.hooks.extend([Hook::parse(parameters)?]),
-        "DeleteLifecycleHook" => drop(group.hooks.remove(parameters.get("LifecycleHookName").unwrap_or_default())),
+        "DeleteLifecycleHook" => {
+            let name = parameters.get("LifecycleHookName").unwrap_or_default();
+            group.hooks.remove(name).ok_or_else(|| invalid(format!("No Lifecycle Hook found with name {name}")))?;
+        }
         "DetachLoadBalancerTargetGroups" => {
             for arn in parameters.list("TargetGroupARNs") {
                 if !group.target_groups.remove(arn) {
@@ -78,6 +83,7 @@ fn change(group: &mut Group, action: &str, parameters: &Parameters) -> Result<()
             }
         }
         "CompleteLifecycleAction" => {
+            // The message is in `pkg/monitor/sqsevent/sqs-monitor_test.go` of aws/aws-node-termination-handler.
             let id = parameters.get("InstanceId").unwrap_or_default();
             let member = group.members.get_mut(id).filter(|member| matches!(member.lifecycle, Lifecycle::Waiting(_)));
             member.ok_or_else(|| invalid(format!("No active Lifecycle Action found with instance ID {id}")))?.lifecycle =
@@ -107,6 +113,7 @@ fn change_tags(state: &mut State, request: &Request, account: &str) -> Result<()
     Ok(())
 }
 
+/// A group with instances requires `ForceDelete` (API reference, `DeleteAutoScalingGroup`).
 fn delete(state: &mut State, key: &Key, parameters: &Parameters) -> Result<(), AwsError> {
     if state.groups.get(key).is_some_and(|group| group.is_deleted) {
         return Ok(());

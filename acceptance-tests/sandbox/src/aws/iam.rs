@@ -124,6 +124,10 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
 /// Validates the URL of an OIDC provider (IAM API reference, `CreateOpenIDConnectProvider`).
 fn check_issuer(request: &Request) -> Result<(), AwsError> {
     let url = request.parameters.get("Url").unwrap_or_default();
+    // Without any scheme, the code is another one (`OpenIDConnectProvider` in `moto/iam/models.py` of getmoto/moto).
+    if !url.contains("://") {
+        return Err(AwsError::new("ValidationError", "Invalid Open ID Connect Provider URL"));
+    }
     let host = url.strip_prefix("https://").unwrap_or_default().split('/').next().unwrap_or_default();
     if host.is_empty() || host.contains(':') || url.contains('?') {
         return Err(AwsError::new("InvalidInput", "Invalid Open ID Connect Provider URL"));

@@ -179,6 +179,33 @@ cases! { load_balancers {
         a_deleted_load_balancer_keeps_its_interfaces_for_a_while;
 }}
 
+cases! { classic_load_balancers {
+    prompt:
+        rejects_invalid_load_balancers;
+    delayed:
+        a_deleted_load_balancer_keeps_its_interfaces_for_a_while;
+}}
+
+cases! { gateways {
+    prompt:
+        a_nat_gateway_requires_an_internet_gateway_and_a_free_address
+        a_nat_gateway_keeps_its_address_and_network_until_it_is_deleted
+        addresses_and_nat_gateways_have_quotas
+        an_endpoint_keeps_its_route_and_its_vpc_until_it_is_deleted;
+}}
+
+cases! { auto_scaling {
+    prompt:
+        rejects_invalid_launch_templates
+        rejects_invalid_groups
+        rejects_invalid_changes_of_a_group;
+}}
+
+cases! { oidc {
+    prompt:
+        rejects_invalid_providers;
+}}
+
 cases! { dns {
     prompt:
         a_caller_reference_returns_the_existing_health_check
@@ -227,6 +254,10 @@ fn every_python_case_has_a_test() {
         ("instances", instances::NAMES),
         ("snapshots", snapshots::NAMES),
         ("load_balancers", load_balancers::NAMES),
+        ("classic_load_balancers", classic_load_balancers::NAMES),
+        ("gateways", gateways::NAMES),
+        ("auto_scaling", auto_scaling::NAMES),
+        ("oidc", oidc::NAMES),
         ("dns", dns::NAMES),
         ("buckets", buckets::NAMES),
     ];

@@ -102,7 +102,7 @@ pub(super) struct Hook {
 }
 
 impl Hook {
-    /// Returns a hook with its name.
+    /// Returns a hook with its name. The limits and defaults are from the API reference, `LifecycleHookSpecification`.
     pub(super) fn parse(parameters: &Parameters) -> Result<(String, Self), AwsError> {
         let name = parameters.get("LifecycleHookName").ok_or_else(|| invalid("LifecycleHookName must not be null"))?;
         let transition = parameters.get("LifecycleTransition").filter(|transition| *transition == TERMINATING);

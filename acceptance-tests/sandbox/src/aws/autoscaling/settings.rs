@@ -115,6 +115,7 @@ async fn set(cloud: &Cloud, key: &Key, parameters: &Parameters, group: &mut Grou
             let message = format!("You are not authorized to use launch template: {}", group.template.0);
             return Err(AwsError::new("AccessDenied", message).with_status(StatusCode::FORBIDDEN));
         }
+        // EC2's error becomes a `ValidationError` (`upup/pkg/fi/cloudup/awstasks/autoscalinggroup.go` of kubernetes/kops).
         let checked = run_instances::check(cloud, &request, &key.0).await;
         checked.map_err(|error| invalid(format!("You must use a valid fully-formed launch template. {}", error.message)))?;
     }
@@ -122,6 +123,7 @@ async fn set(cloud: &Cloud, key: &Key, parameters: &Parameters, group: &mut Grou
     Ok(())
 }
 
+/// Without `DesiredCapacity`, new limits move the desired capacity (API reference, `UpdateAutoScalingGroup`).
 fn set_size(parameters: &Parameters, group: &mut Group) -> Result<(), AwsError> {
     let number = |name: &str| {
         parameters.get(name).map(|text| text.parse::<usize>().map_err(|_| invalid(format!("{name} is not valid")))).transpose()
@@ -140,6 +142,7 @@ fn set_size(parameters: &Parameters, group: &mut Group) -> Result<(), AwsError> 
     Ok(())
 }
 
+/// The limits are from the API reference, `LaunchTemplateOverrides` and `InstancesDistribution`.
 fn set_policy(policy: &Parameters, group: &mut Group) -> Result<(), AwsError> {
     let template = policy.below("LaunchTemplate.LaunchTemplateSpecification");
     let id = template

@@ -23,7 +23,7 @@ pub(crate) const ACTIONS: &[&str] = &[
     "DescribeLaunchTemplates",
 ];
 
-/// Limit before base64.
+/// Limit before base64. The code differs from that of `RunInstances` (hashicorp/terraform-provider-aws#49234).
 const USER_DATA_LIMIT: usize = 16 * 1024;
 
 /// A launch template. Its tags are in moto.

@@ -50,6 +50,13 @@ def expect_error(code, call, *args, **kwargs):
     raise AssertionError(f"expected {code}, got {result}")
 
 
+def expect_errors(call, request, table):
+    """Asserts an error for each row of the table: its code, a part of its message, and what differs from the request."""
+    for code, words, changes in table:
+        message = expect_error(code, call, **request | changes)
+        assert words in message, f"expected {words!r}, got {message!r}"
+
+
 def eventually(call, accept=bool, within=10):
     """Repeats the call until its result is accepted, and returns that. Errors count as not accepted."""
     deadline = time.monotonic() + within

@@ -14,7 +14,7 @@ import traceback
 import boto3
 import botocore.session
 
-SERVICES = ["ec2", "elbv2", "iam", "route53", "s3", "sts"]
+SERVICES = ["autoscaling", "ec2", "elb", "elbv2", "iam", "route53", "s3", "sts"]
 TEST_PROCESS = os.getppid()
 
 
