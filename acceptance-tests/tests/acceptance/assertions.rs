@@ -9,7 +9,12 @@ use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
 use crate::machinery::Machinery;
-use crate::world::{World, was_applied};
+use crate::world::{Inventory, World, was_applied};
+
+/// Returns the attributes of the cluster in the state.
+pub(crate) async fn cluster(workspace: &Workspace) -> Json {
+    workspace.attributes("inferadb_cluster.demo").await.unwrap()
+}
 
 /// Asserts that etcd was bootstrapped on exactly one of the existing nodes.
 pub(crate) async fn one_etcd_cluster(world: &World) {
@@ -34,6 +39,27 @@ pub(crate) fn etcd_kept_its_quorum(world: &World) {
     if let Some(nodes) = world.nodes() {
         assert_eq!(nodes.quorum_losses(), Vec::<String>::new());
     }
+}
+
+/// Asserts that each instance has exactly one security group with a cluster's tag. With more, the cloud controller manager cannot
+/// choose the one for the rules of load balancers (`findSecurityGroupForInstance` in kubernetes/cloud-provider-aws).
+pub(crate) async fn one_tagged_security_group_per_node(world: &World) {
+    const SCRIPT: &str = r#"
+ec2 = boto3.client("ec2")
+is_tagged = lambda group: any(tag["Key"].startswith("kubernetes.io/cluster/") for tag in group.get("Tags", []))
+tagged = {group["GroupId"] for group in ec2.describe_security_groups()["SecurityGroups"] if is_tagged(group)}
+groups = lambda instance: {group["GroupId"] for interface in instance["NetworkInterfaces"] for group in interface["Groups"]}
+instances = [instance for reservation in ec2.describe_instances()["Reservations"] for instance in reservation["Instances"]]
+print({len(groups(instance) & tagged) for instance in instances if instance["State"]["Name"] == "running"})
+"#;
+    assert_eq!(world.run_boto3(SCRIPT).await, "{1}");
+}
+
+/// Returns the IDs of the subnets that controllers use for load balancers with this role: `elb` or `internal-elb`.
+pub(crate) fn subnets_with_role(inventory: &Inventory, role: &str) -> BTreeSet<String> {
+    let key = format!("kubernetes.io/role/{role}");
+    let subnets = inventory.of("subnet").into_iter().filter(|subnet| subnet.tags.get(&key).is_some_and(|value| value == "1"));
+    subnets.map(|subnet| subnet.id.clone()).collect()
 }
 
 /// Returns the machine configs in the user data of all instances, by instance ID.
@@ -85,7 +111,7 @@ def kubernetes(method, path, patch=None):
 
 /// Returns a short-lived `kubeconfig` or `talosconfig`, which the provider's program issues.
 pub(crate) async fn credentials(workspace: &Workspace, command: &str) -> String {
-    let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
+    let cluster = cluster(workspace).await;
     let program = cli_config::provider().unwrap();
     let run = workspace.start_program(&program, &[command, cluster["id"].as_str().unwrap()]).unwrap();
     run.finish(workspace.limit()).await.unwrap().succeeds().stdout

@@ -2,14 +2,14 @@
 
 use std::fs;
 
-use acceptance_tests::terraform::{Kind, Workspace};
+use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value as Json, json};
 use talos::credentials::{admin_kubeconfig, expiry};
 use talos::secrets::SecretsBundle;
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::world::World;
 
@@ -24,10 +24,6 @@ fn small(world: &World) -> Configuration {
 /// Returns the configuration of a cluster whose state contains `kubeconfig` and `talosconfig`.
 fn with_credentials(configuration: Configuration) -> Configuration {
     configuration.with_cluster(|it| it.extra = "credentials_in_state = true".to_owned())
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -4,8 +4,7 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
-use crate::assertions;
-use crate::cloud_integration::cluster;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::import::import_region_and_cluster;
 use crate::permissions::documented_policy;
@@ -64,6 +63,15 @@ async fn initializes_nodes_and_follows_the_kubernetes_version() {
     assert_eq!(tagged("security-group"), ["owned"]);
     assert_eq!(tagged("subnet"), ["shared"; 3]);
     assert!(tagged("volume").is_empty() && tagged("load-balancer").is_empty());
+    assert_eq!(["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role).len()), [3, 0]);
+
+    assert_eq!(cluster(&workspace).await["ecr_credentials"], true);
+    for id in inventory.machines() {
+        let config = assertions::parsed_config(&world.nodes().unwrap().config(&id).unwrap());
+        let provider = &config["KubeCredentialProviderConfig"]["configuration"]["providers"][0];
+        assert_eq!(provider["name"], "ecr-credential-provider", "{id}");
+        assert!(provider["matchImages"].as_array().unwrap().contains(&json!("*.dkr.ecr.*.amazonaws.com")), "{provider}");
+    }
 
     workspace.write("main.tf", &at("1.36.8").hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
@@ -138,13 +146,20 @@ async fn instance_profiles_change_in_place() {
     imported.plan().await.unwrap().is_empty_plan();
     assert_eq!(cluster(&imported).await["permissions_boundary"], BOUNDARY);
 
+    let both = "control_plane_instance_profile = \"nodes\"\n  worker_instance_profile = \"nodes\"";
+    imported.write("main.tf", &configuration(&world, both).hcl()).unwrap();
+    imported.apply().await.unwrap().succeeds();
+    assert_eq!(profiles(&world).await, json!({ "control-plane": "nodes", "worker": "nodes" }));
+    let inventory = world.inventory().await;
+    assert_eq!((inventory.machines(), inventory.of("instance-profile").len()), (instances, 1));
+
     imported.destroy().await.unwrap().succeeds();
     let left: Vec<String> = world.inventory().await.0.into_iter().map(|object| object.name).collect();
     assert_eq!(left, ["nodes", "nodes"]);
 }
 
 /// Creates what the controllers create for two Services and a claim, and a volume of another cluster.
-async fn create_objects_of_controllers(world: &World, cluster: &Json) {
+pub(crate) async fn create_objects_of_controllers(world: &World, cluster: &Json) {
     let script = format!(
         r"
 ec2, elb, elbv2 = boto3.client('ec2'), boto3.client('elb'), boto3.client('elbv2')
@@ -171,21 +186,8 @@ for size, tags in [(64, tags + claim), (8, [{{'Key': 'kubernetes.io/cluster/othe
     world.run_boto3(&script).await;
 }
 
-async fn remaining_kinds(world: &World) -> Vec<String> {
+pub(crate) async fn remaining_kinds(world: &World) -> Vec<String> {
     world.inventory().await.0.into_iter().map(|object| object.kind).collect()
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn destroy_deletes_load_balancers_of_services_and_keeps_volumes() {
-    let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &configuration(&world, ""));
-    workspace.apply().await.unwrap().succeeds();
-    create_objects_of_controllers(&world, &cluster(&workspace).await).await;
-    workspace.plan().await.unwrap().is_empty_plan();
-
-    world.aws().set_policy(Some(documented_policy()));
-    workspace.destroy().await.unwrap().succeeds().warns(&["Volumes of cluster `demo` were kept", "- `db/data-0`: 64 GiB, vol-"]);
-    assert_eq!(remaining_kinds(&world).await, ["volume"; 2]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

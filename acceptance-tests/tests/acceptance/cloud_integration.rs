@@ -1,9 +1,10 @@
 //! Clusters whose pods use AWS.
 
-use acceptance_tests::terraform::{Kind, Workspace};
+use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
 
+use crate::assertions::cluster;
 use crate::configuration::Configuration;
 use crate::import::import_region_and_cluster;
 use crate::permissions::documented_policy;
@@ -15,10 +16,6 @@ fn configuration(world: &World, extra: &str) -> Configuration {
         (it.control_plane, it.workers) = (1, 0);
         extra.clone_into(&mut it.extra);
     })
-}
-
-pub(crate) async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 /// Creates a role with the trust policy of the module `pod-role` for the service account `backup` in the namespace `velero`.

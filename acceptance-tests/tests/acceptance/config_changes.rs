@@ -7,7 +7,7 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::world::{World, was_applied};
 
@@ -24,10 +24,6 @@ async fn create_cluster(world: &World) -> Workspace {
     let workspace = world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     workspace
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 /// Returns the instance ID of a node.

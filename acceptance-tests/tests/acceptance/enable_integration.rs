@@ -3,9 +3,9 @@
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use crate::assertions;
-use crate::cloud_controller::nodes_are_initialized;
-use crate::cloud_integration::{AWS, BACKUP, assume, cluster, create_role};
+use crate::assertions::{self, cluster};
+use crate::cloud_controller::{create_objects_of_controllers, nodes_are_initialized, remaining_kinds};
+use crate::cloud_integration::{AWS, BACKUP, assume, create_role};
 use crate::configuration::Configuration;
 use crate::import::import_region_and_cluster;
 use crate::permissions::documented_policy;
@@ -28,6 +28,7 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
     assertions::etcd_kept_its_quorum(world);
     assertions::valid_configs(world);
     nodes_are_initialized(workspace).await;
+    assertions::one_tagged_security_group_per_node(world).await;
     workspace.plan().await.unwrap().is_empty_plan();
     let cluster = cluster(workspace).await;
     assert_eq!(cluster["previous_issuer_url"], cluster["endpoint"]);
@@ -37,10 +38,9 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
 }
 
 /// With Talos v1.13, the issuers are an argument of the API server.
-#[tokio::test(flavor = "multi_thread")]
-async fn enables_it_without_reboots_and_without_refusing_a_token() {
+async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &configuration(&world, "v1.13.9", false));
+    let workspace = world.workspace(kind, &configuration(&world, "v1.13.9", false));
     workspace.apply().await.unwrap().succeeds();
     let without = world.inventory().await.counts();
 
@@ -63,9 +63,24 @@ async fn enables_it_without_reboots_and_without_refusing_a_token() {
 
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
+
+    // The objects of controllers cause no diff. A destroy deletes their load balancers, and keeps their volumes.
+    create_objects_of_controllers(&world, &cluster(&imported).await).await;
     imported.plan().await.unwrap().is_empty_plan();
-    imported.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
+    world.aws().set_policy(Some(documented_policy()));
+    imported.destroy().await.unwrap().succeeds().warns(&["Volumes of cluster `demo` were kept", "- `db/data-0`: 64 GiB, vol-"]);
+    world.assert_valid_nodes();
+    assert_eq!(remaining_kinds(&world).await, ["volume"; 2], "the listed one, and that of another cluster");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn enables_it_in_place_and_destroys_all_but_volumes_with_terraform() {
+    enables_it_in_place_and_destroys_all_but_volumes(Kind::Terraform).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn enables_it_in_place_and_destroys_all_but_volumes_with_opentofu() {
+    enables_it_in_place_and_destroys_all_but_volumes(Kind::OpenTofu).await;
 }
 
 /// Since Talos v1.14, the issuers have a document of their own.

@@ -2,11 +2,12 @@
 
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
+use serde_json::{Value as Json, json};
 
 use crate::assertions;
 use crate::configuration::Configuration;
 use crate::import::import;
-use crate::world::World;
+use crate::world::{Inventory, World};
 
 /// Creates a network with a public subnet in two zones, and prints its ID and those of the subnets.
 const NETWORK: &str = r#"
@@ -26,6 +27,20 @@ subnets = [
 print(vpc, *[subnet["Subnet"]["SubnetId"] for subnet in subnets])
 "#;
 
+/// Adds a private subnet in both zones, with a NAT gateway in the subnet `PUBLIC`, and prints their IDs.
+const PRIVATE_SUBNETS: &str = r#"
+ec2 = boto3.client("ec2")
+table = ec2.create_route_table(VpcId="VPC")["RouteTable"]["RouteTableId"]
+for third, zone in [(18, "a"), (19, "b")]:
+    subnet = ec2.create_subnet(VpcId="VPC", CidrBlock="CIDR".replace(".0.0/16", f".{third}.0/24"), AvailabilityZone="us-east-1" + zone)
+    ec2.associate_route_table(RouteTableId=table, SubnetId=subnet["Subnet"]["SubnetId"])
+    print(subnet["Subnet"]["SubnetId"])
+address = ec2.allocate_address(Domain="vpc")["AllocationId"]
+gateway = ec2.create_nat_gateway(SubnetId="PUBLIC", AllocationId=address)["NatGateway"]["NatGatewayId"]
+ec2.get_waiter("nat_gateway_available").wait(NatGatewayIds=[gateway], WaiterConfig={"Delay": 1})
+ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NatGatewayId=gateway)
+"#;
+
 /// An existing network: the IDs of the VPC and of its subnets in `us-east-1a` and `us-east-1b`.
 struct Network {
     id: String,
@@ -40,13 +55,29 @@ impl Network {
         Self { id, subnets: [a, b] }
     }
 
+    /// Returns the IDs of new private subnets in the same zones.
+    async fn add_private_subnets(&self, world: &World) -> [String; 2] {
+        let script = PRIVATE_SUBNETS.replace("CIDR", &world.cidr()).replace("VPC", &self.id).replace("PUBLIC", &self.subnets[0]);
+        let ids: Vec<String> = world.run_boto3(&script).await.lines().map(str::to_owned).collect();
+        ids.try_into().unwrap()
+    }
+
     /// Returns the `network` block.
     fn block(&self) -> String {
-        let [a, b] = &self.subnets;
-        format!(
-            "network {{\n    id         = \"{}\"\n    subnet_ids = {{ \"us-east-1a\" = \"{a}\", \"us-east-1b\" = \"{b}\" }}\n  }}\n",
-            self.id
-        )
+        format!("network {{\n    id         = \"{}\"\n    subnet_ids = {}\n  }}\n", self.id, by_zone(&self.subnets))
+    }
+}
+
+/// Returns the IDs of subnets as a map in HCL.
+fn by_zone([a, b]: &[String; 2]) -> String {
+    format!("{{ \"us-east-1a\" = \"{a}\", \"us-east-1b\" = \"{b}\" }}")
+}
+
+/// Asserts that the objects of the network still exist, with the same tags.
+#[track_caller]
+fn assert_kept(before: &Inventory, now: &Inventory) {
+    for object in &before.0 {
+        assert!(now.0.contains(object), "{object:?} has changed: {now:#?}");
     }
 }
 
@@ -58,17 +89,16 @@ fn cluster(network: &Network) -> Configuration {
     })
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_leaves_an_existing_network_unchanged() {
+async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
     let before = world.inventory().await;
-    let workspace = world.workspace(Kind::Terraform, &cluster(&network));
+    let workspace = world.workspace(kind, &cluster(&network));
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
     assert_eq!((&region["network_id"], &region["cidr_block"]), (&network.id.clone().into(), &world.cidr().into()));
-    assert_eq!(region["zones"], serde_json::json!(["us-east-1a", "us-east-1b"]));
+    assert_eq!(region["zones"], json!(["us-east-1a", "us-east-1b"]));
     assertions::one_etcd_cluster(&world).await;
 
     // A second state imports the region with its `network` block.
@@ -78,7 +108,74 @@ async fn a_cluster_leaves_an_existing_network_unchanged() {
     }
     second.plan().await.unwrap().is_empty_plan();
 
+    // Changes in place reach the objects of the provider, but not those of the network.
+    let machines = world.inventory().await.machines();
+    let tags = "\ntags = { team = \"a\" }";
+    let changed = cluster(&network)
+        .with(|it| it.region_extra = format!("{}ingress_allowed_cidrs = [\"203.0.113.0/24\"]{tags}", network.block()))
+        .with_cluster(|it| it.extra += tags);
+    second.write("main.tf", &changed.hcl()).unwrap();
+    second.apply().await.unwrap().succeeds();
+    second.plan().await.unwrap().is_empty_plan();
+    let inventory = world.inventory().await;
+    assert_eq!(inventory.machines(), machines);
+    assert_kept(&before, &inventory);
+    for object in ["instance", "load-balancer", "security-group"].into_iter().flat_map(|kind| inventory.of(kind)) {
+        assert!(object.tags.contains_key("team"), "{object:?}");
+    }
+    let sources = r#"
+rules = [rule for group in boto3.client("ec2").describe_security_groups()["SecurityGroups"] for rule in group["IpPermissions"]]
+print([range["CidrIp"] for rule in rules if rule.get("FromPort") == 443 for range in rule["IpRanges"]])
+"#;
+    assert_eq!(world.run_boto3(sources).await, "['203.0.113.0/24']");
+
     second.destroy().await.unwrap().succeeds();
+    assert_eq!(world.inventory().await.0, before.0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn creates_changes_and_destroys_with_terraform() {
+    creates_changes_and_destroys(Kind::Terraform).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn creates_changes_and_destroys_with_opentofu() {
+    creates_changes_and_destroys(Kind::OpenTofu).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_private_region_uses_the_gateways_of_an_existing_network() {
+    let world = World::start().await;
+    let network = Network::create(&world).await;
+    let private = network.add_private_subnets(&world).await;
+    let before = world.inventory().await;
+    let region = format!(
+        "topology = \"private\"\npublic_ingress = true\nnetwork {{\nid = \"{}\"\nsubnet_ids = {}\npublic_subnet_ids = {}\n}}",
+        network.id,
+        by_zone(&private),
+        by_zone(&network.subnets)
+    );
+    let workspace = world.workspace(Kind::Terraform, &cluster(&network).with(|it| it.region_extra = region));
+    workspace.apply().await.unwrap().succeeds();
+    workspace.plan().await.unwrap().is_empty_plan();
+    let created = assertions::cluster(&workspace).await;
+    for node in ["control-plane-0", "general-0"] {
+        assert!(created["nodes"][node]["public_ip"].is_null(), "{created:#}");
+    }
+    let inventory = world.inventory().await;
+    assert_kept(&before, &inventory);
+    for kind in ["subnet", "route-table", "nat-gateway", "elastic-ip", "vpc-endpoint"] {
+        assert_eq!(inventory.of(kind), before.of(kind), "{kind}");
+    }
+    let subnets = r#"
+balancers = boto3.client("elbv2").describe_load_balancers()["LoadBalancers"]
+zones = lambda balancer: sorted(balancer["AvailabilityZones"], key=lambda zone: zone["ZoneName"])
+print(json.dumps({balancer["Scheme"]: [zone["SubnetId"] for zone in zones(balancer)] for balancer in balancers}))
+"#;
+    let subnets: Json = serde_json::from_str(&world.run_boto3(subnets).await).unwrap();
+    assert_eq!(subnets, json!({ "internal": private, "internet-facing": network.subnets }));
+
+    workspace.destroy().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.0, before.0);
 }
 

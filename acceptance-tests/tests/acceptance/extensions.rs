@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Call, Injection, Matcher};
-use serde_json::Value as Json;
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::import::import_region_and_cluster;
 use crate::world::World;
@@ -25,10 +24,6 @@ fn small(world: &World, workers: u32, extensions: &[&str]) -> Configuration {
                 it.extra = format!("extensions = {extensions:?}");
             }
         })
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 /// Returns the instance IDs by node name.
@@ -94,6 +89,12 @@ async fn changes_extensions_of_a_running_cluster() {
     assert_extended(&world, &workspace).await;
     assert_eq!(instances(&workspace).await, existing, "no instance was replaced");
     assert_eq!(images(&world).await, (0, 0), "running nodes need no image");
+    // Like the official schematic, the new one has the program that kubelets need for `ecr_credentials`.
+    let state = cluster(&workspace).await;
+    assert_eq!(state["ecr_credentials"], true);
+    let url = format!("http://{}/schematics/{}", world.aws().image_factory(), state["schematic_id"].as_str().unwrap());
+    let schematic = world.run_boto3(&format!("import urllib.request\nprint(urllib.request.urlopen('{url}').read())")).await;
+    assert!(schematic.contains("siderolabs/ecr-credential-provider"), "{schematic}");
     workspace.plan().await.unwrap().is_empty_plan();
 
     // A new node boots with the extension.

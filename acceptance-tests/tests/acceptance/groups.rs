@@ -11,8 +11,9 @@ use serde_json::{Value as Json, json};
 use tokio::sync::oneshot;
 
 use self::support::{
-    ONE_ZONE, PATCH, SECTION, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy, autoscaling, cluster, groups,
-    ingress_targets, instances, nodes, policy_with_groups, pool, scaling, sizes,
+    ONE_ZONE, PATCH, SECTION, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy,
+    assert_metadata_is_for_the_host_network, autoscaling, cluster, groups, ingress_targets, instances, nodes, policy_with_groups,
+    pool, scaling, sizes,
 };
 use crate::assertions;
 use crate::import::import_region_and_cluster;
@@ -98,6 +99,7 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
     assert!(instances(&world, "spot").await.is_superset(&kept));
     assert_eq!(groups(&world, "spot").await[0]["MixedInstancesPolicy"]["InstancesDistribution"].get("SpotMaxPrice"), None);
     assert_healthy(&world, &workspace, 8).await;
+    assertions::one_tagged_security_group_per_node(&world).await;
     assert_eq!(ingress_targets(&world).await.len(), 7);
     let inventory = world.inventory().await;
     for object in ["instance", "auto-scaling-group", "launch-template"].iter().flat_map(|kind| inventory.of(kind)) {
@@ -129,6 +131,7 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
     }
     assert_healthy(&world, &workspace, 5).await;
     assert_eq!(ingress_targets(&world).await, BTreeSet::new());
+    assert_metadata_is_for_the_host_network(&world);
 
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use acceptance_tests::terraform::{Kind, Workspace, process};
 use sandbox::ledger::{Call, Matcher};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 use tokio::sync::watch;
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::world::{Cloud, World, was_applied};
 
@@ -19,10 +19,6 @@ const KUBE_PROXY: &str = "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-p
 
 fn at(configuration: &Configuration, version: &str) -> Configuration {
     configuration.clone().with_cluster(|it| version.clone_into(&mut it.kubernetes_version))
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 /// Writes the configuration with this version, and applies it.

@@ -6,14 +6,10 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Matcher};
 use serde_json::Value as Json;
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::signals::Signal;
 use crate::world::{World, was_applied};
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
-}
 
 /// Returns an attribute of each node.
 fn each(cluster: &Json, attribute: &str) -> BTreeMap<String, String> {

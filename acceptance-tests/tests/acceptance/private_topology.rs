@@ -27,13 +27,13 @@ fn count(inventory: &Inventory, kind: &str) -> usize {
     inventory.of(kind).len()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_have_no_public_addresses() {
+async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &cluster(&world, "ingress = true"));
+    let configuration = cluster(&world, "ingress = true");
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
-    let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
+    let cluster = assertions::cluster(&workspace).await;
     assert_eq!(cluster["public_endpoint"], false);
     for node in ["control-plane-0", "general-0"] {
         assert!(cluster["nodes"][node]["public_ip"].is_null(), "{cluster:#}");
@@ -44,13 +44,39 @@ async fn nodes_have_no_public_addresses() {
     assert_eq!(world.run_boto3(schemes).await, "{'internal'}");
     assertions::one_etcd_cluster(&world).await;
 
+    // Controllers put internal load balancers into the subnets of the nodes, and public ones into the others.
+    let [public, internal] = ["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role));
+    assert_eq!((public.len(), internal.len()), (3, 3));
+    assert!(public.is_disjoint(&internal));
+    let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
+    assert!(region["subnet_ids"].as_object().unwrap().values().all(|id| internal.contains(id.as_str().unwrap())), "{region:#}");
+
     let second = workspace.copy().unwrap();
     for (address, id) in [("inferadb_region.nyc1", "test/nyc1"), ("inferadb_cluster.demo", "test/nyc1/demo")] {
         import(&second, address, id).await;
     }
     second.plan().await.unwrap().is_empty_plan();
+
+    // Each zone gets its own NAT gateway, and the nodes stay.
+    second.write("main.tf", &configuration.with(|it| it.region_extra = PRIVATE.to_owned()).hcl()).unwrap();
+    second.apply().await.unwrap().succeeds();
+    second.plan().await.unwrap().is_empty_plan();
+    let changed = world.inventory().await;
+    assert_eq!((count(&changed, "nat-gateway"), count(&changed, "elastic-ip"), count(&changed, "vpc-endpoint")), (3, 3, 1));
+    assert_eq!(changed.machines(), inventory.machines());
+
     second.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn creates_changes_and_destroys_with_terraform() {
+    creates_changes_and_destroys(Kind::Terraform).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn creates_changes_and_destroys_with_opentofu() {
+    creates_changes_and_destroys(Kind::OpenTofu).await;
 }
 
 /// The load balancer leads to a control-plane node, which forwards calls to the others.

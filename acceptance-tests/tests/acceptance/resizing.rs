@@ -2,10 +2,9 @@
 
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Matcher, Plane};
-use serde_json::Value as Json;
 use tokio::task::{JoinSet, LocalSet};
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::signals::Signal;
 use crate::upgrade_in_place::kills_at_every_request;
@@ -13,10 +12,6 @@ use crate::world::{Cloud, World, was_applied};
 
 fn with_control_plane(world: &World, count: u32) -> Configuration {
     world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (count, 1))
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 /// Asserts that the cluster has this many control-plane nodes, is healthy, and was so all the time.

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 
-use acceptance_tests::terraform::{Kind, Workspace};
+use acceptance_tests::terraform::Kind;
 use sandbox::docker_engine;
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::Value as Json;
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::world::{Cloud, World};
 
@@ -42,10 +42,6 @@ fn versions(cluster: &Json) -> BTreeSet<String> {
 fn addresses(cluster: &Json) -> BTreeMap<String, String> {
     let nodes = cluster["nodes"].as_object().unwrap();
     nodes.iter().map(|(name, node)| (name.clone(), node["private_ip"].as_str().unwrap().to_owned())).collect()
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

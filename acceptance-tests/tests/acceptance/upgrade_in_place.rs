@@ -7,9 +7,8 @@ use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Outcome};
 use sandbox::nodes::{Availability, NodeHost};
-use serde_json::Value as Json;
 
-use crate::assertions;
+use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
 use crate::signals::Signal;
 use crate::world::World;
@@ -33,10 +32,6 @@ async fn create(world: &World, kind: Kind, configuration: &Configuration) -> Wor
     let workspace = world.workspace(kind, configuration);
     workspace.apply().await.unwrap().succeeds();
     workspace
-}
-
-async fn cluster(workspace: &Workspace) -> Json {
-    workspace.attributes("inferadb_cluster.demo").await.unwrap()
 }
 
 /// Returns the instance IDs by node name.

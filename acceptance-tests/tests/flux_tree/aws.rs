@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::json;
+
 use crate::tree::{BuiltObject, built_objects, clusters, files, read, yaml};
 
 /// Returns workload, namespace and service account of the documented roles whose workload is installed. The tests of the Terraform tree
@@ -42,6 +44,30 @@ fn workloads_on_aws_assume_the_documented_roles() {
         }
         let expected = if setting("PROVIDER_TYPE") == "aws" { documented_roles() } else { BTreeSet::new() };
         assert_eq!(roles, expected, "{cluster}");
+    }
+}
+
+#[test]
+fn clusters_on_aws_have_a_storage_class_for_databases() {
+    let Some(objects) = built_objects("clusters_on_aws_have_a_storage_class_for_databases") else { return };
+    let is_on_aws =
+        |cluster: &&str| yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]["PROVIDER_TYPE"] == "aws";
+    let on_aws: Vec<&str> = clusters().filter(is_on_aws).collect();
+    assert!(!on_aws.is_empty());
+    for cluster in on_aws {
+        let class =
+            objects.iter().find(|built| built.cluster == cluster && built.kind() == "StorageClass" && built.name() == "fast-ssd");
+        let class = &class.unwrap_or_else(|| panic!("{cluster} has no StorageClass `fast-ssd`")).object;
+        for (field, expected) in [
+            ("/provisioner", json!("ebs.csi.aws.com")),
+            ("/parameters/type", json!("gp3")),
+            ("/parameters/encrypted", json!("true")),
+            ("/volumeBindingMode", json!("WaitForFirstConsumer")),
+            ("/allowVolumeExpansion", json!(true)),
+            ("/reclaimPolicy", json!("Retain")),
+        ] {
+            assert_eq!(class.pointer(field), Some(&expected), "{cluster}: {field}");
+        }
     }
 }
 

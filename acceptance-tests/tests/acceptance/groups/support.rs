@@ -78,6 +78,22 @@ pub(super) async fn assert_healthy(world: &World, workspace: &Workspace, count: 
     world.assert_valid_nodes();
 }
 
+/// Asserts that all instances and launch templates require tokens for instance metadata, whose responses do not reach the pod network.
+#[track_caller]
+pub(super) fn assert_metadata_is_for_the_host_network(world: &World) {
+    let calls = world.ledger().calls();
+    for (action, options) in [
+        ("RunInstances", "MetadataOptions"),
+        ("CreateLaunchTemplate", "LaunchTemplateData.MetadataOptions"),
+        ("CreateLaunchTemplateVersion", "LaunchTemplateData.MetadataOptions"),
+    ] {
+        let keys = ["HttpTokens", "HttpPutResponseHopLimit"].map(|name| format!("{options}.{name}"));
+        let requests = calls.iter().filter(|call| call.action == action);
+        let values: BTreeSet<_> = requests.map(|call| keys.each_ref().map(|key| call.detail[key].as_str())).collect();
+        assert_eq!(values, BTreeSet::from([[Some("required"), Some("1")]]), "{action}");
+    }
+}
+
 /// Runs a pod on each instance, which only a drain may stop.
 pub(super) fn add_pods(world: &World, instances: &BTreeSet<String>) {
     for id in instances {
