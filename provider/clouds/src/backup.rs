@@ -47,6 +47,8 @@ pub struct ReplicaSpec {
     pub provider_region: String,
     /// Name of the bucket.
     pub name: String,
+    /// Policy that limits the permissions of the role that replicates (on AWS the ARN).
+    pub permissions_boundary: Option<String>,
 }
 
 /// Actual state of a backup store. Missing parts are empty.
@@ -89,4 +91,6 @@ pub struct ReplicaState {
     pub provider_region: String,
     /// Role that the replication uses (on AWS the ARN).
     pub role: String,
+    /// [`ReplicaSpec::permissions_boundary`].
+    pub permissions_boundary: Option<String>,
 }

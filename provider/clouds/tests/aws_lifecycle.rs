@@ -282,7 +282,11 @@ async fn backup_store_lifecycle() {
         abort_incomplete_days: 1,
         archive_after_days: Some(30),
         retention_days: None,
-        replica: Some(ReplicaSpec { provider_region: "us-west-1".to_owned(), name: "inferadb-test-whole-life-copy".to_owned() }),
+        replica: Some(ReplicaSpec {
+            provider_region: "us-west-1".to_owned(),
+            name: "inferadb-test-whole-life-copy".to_owned(),
+            permissions_boundary: None,
+        }),
         tags: team("platform"),
     };
     let ownership_id = OwnershipId::random();

@@ -148,7 +148,11 @@ async fn resumes_interrupted_backup_stores() {
         abort_incomplete_days: 1,
         archive_after_days: None,
         retention_days: None,
-        replica: Some(ReplicaSpec { provider_region: "us-west-1".to_owned(), name: "inferadb-test-abandoned-copy".to_owned() }),
+        replica: Some(ReplicaSpec {
+            provider_region: "us-west-1".to_owned(),
+            name: "inferadb-test-abandoned-copy".to_owned(),
+            permissions_boundary: None,
+        }),
         tags: BTreeMap::new(),
     };
     let (state, ownership_id) = until_completed("backup", |cloud, ownership_id| {

@@ -48,7 +48,8 @@ fn replica_spec(id: &MemberId, block: &Value<Replica>) -> Result<Option<ReplicaS
         Diagnostic::error("Invalid `replica.provider_region`").detail(problem).at(path!("replica", "provider_region"))
     })?;
     let name = replica.name.as_str().ok_or_else(|| unknown_at_apply("replica"))?;
-    Ok(Some(ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned() }))
+    let permissions_boundary = replica.permissions_boundary.known().cloned();
+    Ok(Some(ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned(), permissions_boundary }))
 }
 
 fn days(value: &Value<i64>) -> Option<u32> {
@@ -145,6 +146,7 @@ fn refreshed_replica(id: &MemberId, state: &Value<Replica>, existing: Option<&Re
     Value::Known(Replica {
         provider_region: name.filter(is_same_region).unwrap_or(&existing.provider_region).into(),
         name: existing.bucket.as_str().into(),
+        permissions_boundary: existing.permissions_boundary.clone().into(),
     })
 }
 
@@ -186,8 +188,15 @@ mod tests {
 
     #[test]
     fn a_refresh_keeps_the_users_name_for_the_replica_region() {
-        let existing = ReplicaState { bucket: "b-replica".into(), provider_region: "us-west-1".into(), role: "r".into() };
-        let state = |region: &str| Value::Known(Replica { provider_region: region.into(), name: "b-replica".into() });
+        let existing = ReplicaState {
+            bucket: "b-replica".into(),
+            provider_region: "us-west-1".into(),
+            role: "r".into(),
+            permissions_boundary: None,
+        };
+        let state = |region: &str| {
+            Value::Known(Replica { provider_region: region.into(), name: "b-replica".into(), permissions_boundary: Value::Null })
+        };
         assert_eq!(refreshed_replica(&id(), &state("sfo1"), Some(&existing)), state("sfo1"));
         assert_eq!(refreshed_replica(&id(), &state("eu-west-2"), Some(&existing)), state("us-west-1"));
         assert_eq!(refreshed_replica(&id(), &state("sfo1"), None), Value::Null);

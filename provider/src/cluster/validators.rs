@@ -116,7 +116,7 @@ pub(super) fn instance_profile(name: &str) -> Validation {
     Err(format!("`{name}` is not the name of an instance profile. Use its name, not its ARN or its path."))
 }
 
-pub(super) fn policy_arn(arn: &str) -> Validation {
+pub(crate) fn policy_arn(arn: &str) -> Validation {
     if arn.starts_with("arn:") && arn.contains(":iam::") && arn.contains(":policy/") {
         return Ok(());
     }

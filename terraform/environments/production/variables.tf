@@ -109,7 +109,7 @@ variable "talos_api_allowed_cidrs" {
 }
 
 variable "permissions_boundary" {
-  description = "ARN of the policy that limits the permissions of the IAM roles of nodes, pods and subnet routers."
+  description = "ARN of the policy that limits the permissions of the IAM roles of nodes, pods, backup replication and subnet routers."
   type        = string
   default     = null
 }

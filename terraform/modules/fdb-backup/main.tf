@@ -20,8 +20,9 @@ resource "inferadb_fdb_backup" "this" {
     for_each = var.replica[*]
 
     content {
-      provider_region = replica.value.provider_region
-      name            = replica.value.name
+      provider_region      = replica.value.provider_region
+      name                 = replica.value.name
+      permissions_boundary = replica.value.permissions_boundary
     }
   }
 

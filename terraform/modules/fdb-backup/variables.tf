@@ -88,10 +88,11 @@ variable "retention_days" {
 }
 
 variable "replica" {
-  description = "Replica of the bucket in a second region. `provider_region` is the cloud's name of the region or a predefined name such as `sfo1`. `name` defaults to `NAME-replica`."
+  description = "Replica of the bucket in a second region. `provider_region` is the cloud's name of the region or a predefined name such as `sfo1`. `name` defaults to `NAME-replica`. `permissions_boundary` is the ARN of the policy that limits the permissions of the replication role."
   type = object({
-    provider_region = string
-    name            = optional(string)
+    provider_region      = string
+    name                 = optional(string)
+    permissions_boundary = optional(string)
   })
   default = null
 

@@ -92,8 +92,9 @@ module "backup" {
   tags                  = var.tags
 
   replica = var.region.backup_replica_region == null || !var.backup.replicate ? null : {
-    provider_region = var.region.backup_replica_region
-    name            = var.backup.replica_name
+    provider_region      = var.region.backup_replica_region
+    name                 = var.backup.replica_name
+    permissions_boundary = var.permissions_boundary
   }
 }
 

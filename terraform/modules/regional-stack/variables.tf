@@ -298,7 +298,7 @@ variable "ecr_credentials" {
 }
 
 variable "permissions_boundary" {
-  description = "ARN of the policy that limits the permissions of the nodes' roles."
+  description = "ARN of the policy that limits the permissions of the roles of nodes and of backup replication."
   type        = string
   default     = null
 }

@@ -138,7 +138,11 @@ mod tests {
         assert_eq!(check(&model(Some(7), Some(8))), "");
         insta::assert_snapshot!(check(&model(Some(30), Some(30))), @"archive_after_days: Objects would be deleted before they are archived: `archive_after_days` (30) must be less than `retention_days` (30). Decrease it, or remove it.");
         let replica = |region: &str| BackupModel {
-            replica: Value::Known(Replica { provider_region: region.into(), name: Value::Null }),
+            replica: Value::Known(Replica {
+                provider_region: region.into(),
+                name: Value::Null,
+                permissions_boundary: Value::Null,
+            }),
             ..model(None, None)
         };
         assert_eq!(check(&replica("sfo1")), "");

@@ -157,7 +157,11 @@ mod tests {
 
     fn with_replica(region: &str, name: &str, former: &[&str]) -> BackupModel {
         BackupModel {
-            replica: Value::Known(Replica { provider_region: region.into(), name: name.into() }),
+            replica: Value::Known(Replica {
+                provider_region: region.into(),
+                name: name.into(),
+                permissions_boundary: Value::Null,
+            }),
             replication_role: "arn:aws:iam::123456789012:role/r".into(),
             former_replicas: Value::Known(former.iter().map(|bucket| Value::from(*bucket)).collect()),
             ..without_replica()

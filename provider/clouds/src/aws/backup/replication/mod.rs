@@ -10,7 +10,7 @@ mod rule;
 use std::collections::BTreeMap;
 
 pub(crate) use self::replicas::{Replicas, tag_value};
-use self::role::{delete_role, ensure_role, role_name, write_policy};
+use self::role::{delete_role, ensure_role, read_boundary, role_name, write_policy};
 use self::rule::{invalid_request, read_configuration, target, unmanaged, with_rules, write_configuration, write_rule};
 use super::lifecycle::{self, Lifecycle};
 use super::{objects, security};
@@ -44,8 +44,10 @@ pub(crate) async fn ensure(
     settings: Lifecycle,
 ) -> Result<ReplicaState> {
     let all = replica_tags(common, source);
-    let (tags, role) =
-        tokio::try_join!(bucket::ensure(aws, &spec.provider_region, &spec.name, &all), ensure_role(aws, source, &all))?;
+    let (tags, role) = tokio::try_join!(
+        bucket::ensure(aws, &spec.provider_region, &spec.name, &all),
+        ensure_role(aws, source, spec.permissions_boundary.as_deref(), &all)
+    )?;
     if !belongs_to(&tags, source) {
         return Err(not_a_replica(&spec.name, source));
     }
@@ -61,7 +63,12 @@ pub(crate) async fn ensure(
     if previous.is_some() {
         write_policy(aws, source, &[&spec.name]).await?;
     }
-    Ok(ReplicaState { bucket: spec.name.clone(), provider_region: spec.provider_region.clone(), role })
+    Ok(ReplicaState {
+        bucket: spec.name.clone(),
+        provider_region: spec.provider_region.clone(),
+        role,
+        permissions_boundary: spec.permissions_boundary.clone(),
+    })
 }
 
 fn not_a_replica(name: &str, source: &str) -> Error {
@@ -87,7 +94,9 @@ pub(crate) async fn read(aws: &Aws, source: &str, replicas: Replicas) -> Result<
         (_, Some((_, bucket))) => (bucket.clone(), String::new()),
         _ => Default::default(),
     };
-    let replica = existing.remove(&bucket).map(|provider_region| ReplicaState { bucket, provider_region, role });
+    let permissions_boundary = if existing.contains_key(&bucket) { read_boundary(aws, source).await? } else { None };
+    let replica =
+        existing.remove(&bucket).map(|provider_region| ReplicaState { bucket, provider_region, role, permissions_boundary });
     let mut former: Vec<String> = existing.into_iter().map(|(name, region)| format!("{region}/{name}")).collect();
     former.sort();
     Ok((replica, former))

@@ -80,7 +80,7 @@ mod tests {
     }
 
     fn replica(provider_region: &str, name: &str) -> ReplicaSpec {
-        ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned() }
+        ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned(), permissions_boundary: None }
     }
 
     /// Returns the tags of the anchor after the changes.

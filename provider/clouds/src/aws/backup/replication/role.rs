@@ -6,7 +6,7 @@ use crate::Result;
 use crate::aws::client::Aws;
 use crate::aws::iam_role::{self, RoleSpec};
 use crate::aws::naming;
-use crate::aws::tags::Tags;
+use crate::aws::tags::{self, Tags};
 
 /// Name of the role's only policy.
 const POLICY: &str = "replicate";
@@ -16,16 +16,27 @@ pub(crate) fn role_name(source: &str) -> String {
     format!("inferadb-replication-{}", naming::digest(&["replication", source], 16))
 }
 
-/// Creates the role, or finds it. Returns its ARN.
-pub(crate) async fn ensure_role(aws: &Aws, source: &str, all: &Tags) -> Result<String> {
+/// Creates or updates the role. Returns its ARN.
+pub(crate) async fn ensure_role(aws: &Aws, source: &str, permissions_boundary: Option<&str>, all: &Tags) -> Result<String> {
+    let name = role_name(source);
+    if let Some(existing) = iam_role::find(aws, &name).await? {
+        iam_role::update(aws, &existing, permissions_boundary, &tags::user_tags(all)).await?;
+        return Ok(existing.arn);
+    }
     let spec = RoleSpec {
-        name: &role_name(source),
+        name: &name,
         service: "s3.amazonaws.com",
         description: format!("Replicates bucket {source}"),
-        permissions_boundary: None,
+        permissions_boundary,
         tags: all,
     };
     Ok(iam_role::ensure(aws, &spec).await?.arn)
+}
+
+/// Returns the permissions boundary of the role.
+pub(crate) async fn read_boundary(aws: &Aws, source: &str) -> Result<Option<String>> {
+    let role = iam_role::find(aws, &role_name(source)).await?;
+    Ok(role.as_ref().and_then(iam_role::permissions_boundary).map(str::to_owned))
 }
 
 /// Allows the role to replicate to these buckets.
