@@ -103,6 +103,7 @@ impl Cloud {
         let account = account.as_str();
         let policy = self.state().policy.clone();
         if let Some(policy) = policy {
+            permissions::record(&policy, &request, account, ticket);
             permissions::check(&policy, &request, account)?;
         }
         // A new bucket gets its settings in several calls to moto. Reads of S3 wait until it is complete.

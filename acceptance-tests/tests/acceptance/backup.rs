@@ -4,31 +4,56 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
 use crate::configuration::Configuration;
+use crate::permissions::{BACKUPS, NETWORKS, allow_only, assert_calls_equal};
 use crate::world::World;
+
+const FIRST_BOUNDARY: &str = "arn:aws:iam::123456789012:policy/first";
+const SECOND_BOUNDARY: &str = "arn:aws:iam::123456789012:policy/second";
+
+/// Returns the permissions boundary of the replication role, or `None`.
+async fn boundary(world: &World, role_arn: &str) -> String {
+    let name = role_arn.rsplit('/').next().unwrap();
+    let role = format!("boto3.client('iam').get_role(RoleName='{name}')['Role']");
+    world.run_boto3(&format!("print({role}.get('PermissionsBoundary', {{}}).get('PermissionsBoundaryArn'))")).await
+}
 
 async fn creates_updates_and_destroys(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::backup(world.cidr()).with(|it| {
-        it.backup = Some("noncurrent_days = 7\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned());
-    });
-    let workspace = world.workspace(kind, &configuration);
+    let with = |settings: &str, boundary: Option<&str>| {
+        let boundary = boundary.map(|arn| format!("permissions_boundary = \"{arn}\"")).unwrap_or_default();
+        with_replica(&world, &format!("{settings}\nreplica {{\nprovider_region = \"us-west-1\"\n{boundary}\n}}"))
+    };
+    allow_only(&world, &[NETWORKS, BACKUPS]);
+    let workspace = world.workspace(kind, &with("noncurrent_days = 7\ntags = { old = \"1\" }", Some(FIRST_BOUNDARY)));
     workspace.apply().await.unwrap().succeeds();
     let backup = workspace.attributes("inferadb_fdb_backup.demo").await.unwrap();
+    let (bucket, role) = (backup["bucket"].as_str().unwrap(), backup["replication_role"].as_str().unwrap());
     assert!(backup["url"].as_str().unwrap().starts_with("blobstore://"), "{backup}");
     assert_eq!(world.inventory().await.of("bucket").len(), 2, "the bucket and its replica");
     workspace.plan().await.unwrap().is_empty_plan();
+    assert_eq!(boundary(&world, role).await, FIRST_BOUNDARY);
 
-    let longer = configuration.with(|it| {
-        it.backup = Some("noncurrent_days = 14\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned());
-    });
-    workspace.write("main.tf", &longer.hcl()).unwrap();
+    // The update also restores the settings that new buckets have by default.
+    world.aws().set_policy(None);
+    let delete = |setting: &str| format!("boto3.client('s3').delete_{setting}(Bucket='{bucket}')\n");
+    world.run_boto3(&["bucket_encryption", "public_access_block"].map(delete).concat()).await;
+    put_object(&world, bucket).await;
+    allow_only(&world, &[NETWORKS, BACKUPS]);
+    let longer = "noncurrent_days = 14\nforce_destroy = true";
+    workspace.write("main.tf", &with(longer, Some(SECOND_BOUNDARY)).hcl()).unwrap();
     let change = workspace.plan().await.unwrap().has_changes();
     assert_eq!(change.planned().get("inferadb_fdb_backup.demo").map(String::as_str), Some("update"));
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
+    assert_eq!(boundary(&world, role).await, SECOND_BOUNDARY);
+
+    workspace.write("main.tf", &with(longer, None).hcl()).unwrap();
+    workspace.apply().await.unwrap().succeeds();
+    assert_eq!(boundary(&world, role).await, "None");
 
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
+    assert_calls_equal(&world, BACKUPS);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -144,7 +144,7 @@ async fn instance_profiles_change_in_place() {
 }
 
 /// Creates what the controllers create for two Services and a claim, and a volume of another cluster.
-async fn create_objects_of_controllers(world: &World, cluster: &Json) {
+pub(crate) async fn create_objects_of_controllers(world: &World, cluster: &Json) {
     let script = format!(
         r"
 ec2, elb, elbv2 = boto3.client('ec2'), boto3.client('elb'), boto3.client('elbv2')

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use crate::assertions;
 use crate::configuration::Configuration;
-use crate::permissions::documented_policy;
+use crate::permissions::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy};
 use crate::world::{Cloud, World, is_change, was_applied};
 
 const BUCKET: &str = "inferadb-test-etcd";
@@ -148,9 +148,14 @@ async fn restores_a_destroyed_cluster() {
     let nodes = world.nodes().unwrap();
     // Two parts of an upload.
     nodes.set_etcd_size(9 << 20);
-    let old = with_snapshots(Configuration::cluster(world.cidr()), KEY);
+    // The policy for the integration would also allow calls to the bucket.
+    allow_only(&world, &[NETWORKS, SNAPSHOTS]);
+    let old = with_snapshots(Configuration::cluster(world.cidr()), &format!("keep = 1\n    {KEY}"))
+        .with_cluster(|it| it.extra += "\n  cloud_integration = false");
     let mut workspace = world.workspace(Kind::OpenTofu, &old);
     workspace.apply().await.unwrap().succeeds();
+    // The next snapshot deletes this one.
+    put_damaged_copy(&world, &objects(&world).await.1[0], "20200101T000000Z-v1.13.9.snapshot", "STANDARD").await;
     let state = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = state["nodes"]["general-0"]["instance_id"].as_str().unwrap();
     let labels = [("app".to_owned(), "survivor".to_owned())];
@@ -199,6 +204,7 @@ async fn restores_a_destroyed_cluster() {
     world.assert_unchanged_since(before);
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
+    assert_calls_equal(&world, SNAPSHOTS);
     delete_bucket(&world).await;
 }
 

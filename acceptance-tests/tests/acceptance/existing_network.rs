@@ -62,6 +62,7 @@ fn cluster(network: &Network) -> Configuration {
 async fn a_cluster_leaves_an_existing_network_unchanged() {
     let world = World::start().await;
     let network = Network::create(&world).await;
+    crate::permissions::allow_only(&world, &[crate::permissions::INTEGRATION]);
     let before = world.inventory().await;
     let workspace = world.workspace(Kind::Terraform, &cluster(&network));
     workspace.apply().await.unwrap().succeeds();

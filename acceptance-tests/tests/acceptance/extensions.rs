@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 use crate::assertions;
 use crate::configuration::Configuration;
 use crate::import::import_region_and_cluster;
+use crate::permissions::{IMAGES, INTEGRATION, NETWORKS, allow_only, assert_calls_equal};
 use crate::world::World;
 
 /// Schematic of the official AMIs since v1.12.
@@ -73,6 +74,7 @@ async fn finish(world: &World, workspace: &Workspace) {
 #[tokio::test(flavor = "multi_thread")]
 async fn changes_extensions_of_a_running_cluster() {
     let world = World::start().await;
+    allow_only(&world, &[NETWORKS, INTEGRATION, IMAGES]);
     let nodes = world.nodes().unwrap();
     let with =
         |workers: u32, extensions: &[&str]| small(&world, workers, extensions).with_cluster(|it| it.control_plane = 3).hcl();
@@ -116,6 +118,7 @@ async fn changes_extensions_of_a_running_cluster() {
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(images(&world).await, (0, 0), "no node has booted from the image");
     finish(&world, &workspace).await;
+    assert_calls_equal(&world, IMAGES);
 }
 
 /// Creates a cluster with nodes of two architectures, and imports it into another state.

@@ -6,17 +6,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use acceptance_tests::terraform::Kind;
-use sandbox::ledger::{Call, Matcher};
+use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 use tokio::sync::oneshot;
 
 use self::support::{
-    ONE_ZONE, PATCH, SECTION, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy, autoscaling, cluster, groups,
+    ONE_ZONE, PATCH, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy, autoscaling, cluster, groups,
     ingress_targets, instances, nodes, policy_with_groups, pool, scaling, sizes,
 };
 use crate::assertions;
 use crate::import::import_region_and_cluster;
-use crate::permissions::{documented_policy, policy_in_section};
+use crate::permissions::{POOLS, assert_calls_equal, documented_policy};
 use crate::signals::Signal;
 use crate::world::{World, is_change};
 
@@ -132,18 +132,7 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
 
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
-    assert_policy_has_only_these(&world.ledger().calls());
-}
-
-/// Asserts that the guide's policy for groups allows nothing that was not called. The sandbox has refused everything else.
-#[track_caller]
-fn assert_policy_has_only_these(calls: &[Call]) {
-    let called: BTreeSet<String> = calls.iter().map(|call| format!("{}:{}", call.service, call.action)).collect();
-    let policy = policy_in_section(SECTION);
-    let actions = policy["Statement"].as_array().unwrap().iter().flat_map(|statement| statement["Action"].as_array().unwrap());
-    let unused: Vec<&str> = actions.map(|action| action.as_str().unwrap()).filter(|action| !called.contains(*action)).collect();
-    // AWS checks these two as part of other calls. `explains_why_nodes_cannot_be_launched` shows that they are needed.
-    assert_eq!(unused, ["iam:CreateServiceLinkedRole", "iam:PassRole"]);
+    assert_calls_equal(&world, POOLS);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -211,7 +200,7 @@ async fn resumes_a_group_after_kills() {
         let all = world.aws().created();
         assert_eq!([all["CreateAutoScalingGroup"], all["CreateLaunchTemplate"]], [created, created], "{place}");
         assert_eq!(all.get("CreateLaunchTemplateVersion"), None, "{place}");
-        assert_eq!(groups(&world, "spot").await[0]["SuspendedProcesses"].as_array().unwrap().len(), 1, "{place}");
+        support::assert_configured_once(&world, "spot", place).await;
     };
     world.kill_provider_at(&workspace, Matcher::cloud("autoscaling", "CreateAutoScalingGroup")).await;
     workspace.apply().await.unwrap().succeeds();

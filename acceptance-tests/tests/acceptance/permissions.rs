@@ -1,46 +1,157 @@
-//! The IAM policy in `docs/guides/aws-permissions.md`.
+//! The IAM policies in `docs/guides/aws-permissions.md` equal the calls of the provider.
+//!
+//! A test allows only the policies that it needs, and causes each of their calls. The policies for images, snapshots, backup stores and
+//! pools are compared in the tests of those features.
 
-use acceptance_tests::terraform::Kind;
-use acceptance_tests::terraform::tool::repository;
+mod policies;
 
+use acceptance_tests::terraform::{Kind, Workspace};
+use sandbox::ledger::{Fault, Injection, Matcher};
+
+pub(crate) use self::policies::{
+    BACKUPS, IMAGES, INTEGRATION, NETWORKS, POOLS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy, policy_for,
+};
+use self::policies::{BASE, DNS, PRIVATE};
+use crate::cloud_controller::create_objects_of_controllers;
+use crate::cloud_integration::cluster;
 use crate::configuration::Configuration;
+use crate::import::import_region_and_cluster;
 use crate::world::World;
 
-pub(crate) fn documented_policy() -> serde_json::Value {
-    let page = std::fs::read_to_string(repository().join("docs/guides/aws-permissions.md")).unwrap();
-    let policy = page.split("```json").nth(1).and_then(|rest| rest.split("```").next()).expect("a policy in the page");
-    serde_json::from_str(policy).unwrap()
+/// Changes each setting of the ingress load balancer that an apply restores, and stops the instance `WORKER`.
+const CHANGE_INGRESS: &str = r#"
+ec2, elb = boto3.client("ec2"), boto3.client("elbv2")
+groups = {group["Port"]: group for group in elb.describe_target_groups()["TargetGroups"]}
+arn = groups[30443]["LoadBalancerArns"][0]
+[balancer] = elb.describe_load_balancers(LoadBalancerArns=[arn])["LoadBalancers"]
+elb.set_subnets(LoadBalancerArn=arn, Subnets=[zone["SubnetId"] for zone in balancer["AvailabilityZones"][:2]])
+in_network = ec2.describe_security_groups(Filters=[{"Name": "vpc-id", "Values": [balancer["VpcId"]]}])["SecurityGroups"]
+default = [group["GroupId"] for group in in_network if group["GroupName"] == "default"]
+elb.set_security_groups(LoadBalancerArn=arn, SecurityGroups=balancer["SecurityGroups"] + default)
+elb.modify_target_group(TargetGroupArn=groups[30080]["TargetGroupArn"], HealthCheckPort="1234")
+[http] = [listener for listener in elb.describe_listeners(LoadBalancerArn=arn)["Listeners"] if listener["Port"] == 80]
+forward = {"Type": "forward", "TargetGroupArn": groups[30443]["TargetGroupArn"]}
+elb.modify_listener(ListenerArn=http["ListenerArn"], DefaultActions=[forward])
+ec2.stop_instances(InstanceIds=["WORKER"])
+"#;
+
+/// Removes a route table from the endpoint for S3. moto does not delete its route.
+const CHANGE_ENDPOINT: &str = r#"
+ec2 = boto3.client("ec2")
+[endpoint] = ec2.describe_vpc_endpoints()["VpcEndpoints"]
+[table] = ec2.describe_route_tables(RouteTableIds=endpoint["RouteTableIds"][:1])["RouteTables"]
+ec2.modify_vpc_endpoint(VpcEndpointId=endpoint["VpcEndpointId"], RemoveRouteTableIds=[table["RouteTableId"]])
+for route in table["Routes"]:
+    if route.get("DestinationPrefixListId"):
+        ec2.delete_route(RouteTableId=table["RouteTableId"], DestinationPrefixListId=route["DestinationPrefixListId"])
+"#;
+
+/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy and a permissions boundary.
+const CHANGE_ROLES: &str = r#"
+ec2, iam = boto3.client("ec2"), boto3.client("iam")
+found = ec2.describe_iam_instance_profile_associations(Filters=[{"Name": "instance-id", "Values": ["WORKER"]}])
+association = found["IamInstanceProfileAssociations"][0]
+own = association["IamInstanceProfile"]["Arn"].split("/")[-1]
+[other] = {profile["InstanceProfileName"] for profile in iam.list_instance_profiles()["InstanceProfiles"]} - {own}
+ec2.replace_iam_instance_profile_association(AssociationId=association["AssociationId"], IamInstanceProfile={"Name": other})
+document = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "ssm:*", "Resource": "*"}]}
+policy = iam.create_policy(PolicyName="ssm", PolicyDocument=json.dumps(document))["Policy"]["Arn"]
+iam.attach_role_policy(RoleName=other, PolicyArn=policy)
+iam.put_role_permissions_boundary(RoleName=other, PermissionsBoundary=policy)
+"#;
+
+async fn apply(workspace: &Workspace, configuration: &Configuration) {
+    workspace.write("main.tf", &configuration.hcl()).unwrap();
+    workspace.apply().await.unwrap().succeeds();
 }
 
-/// Returns the policy in a section of the guide, for a feature that has its own.
-pub(crate) fn policy_in_section(heading: &str) -> serde_json::Value {
-    let page = std::fs::read_to_string(repository().join("docs/guides/aws-permissions.md")).unwrap();
-    let section = page.split_once(&format!("\n## {heading}\n")).expect("the section in the page").1;
-    let policy = section.split("```json").nth(1).and_then(|rest| rest.split("```").next()).expect("a policy in the section");
-    serde_json::from_str(policy).unwrap()
+/// Returns a cluster with two nodes.
+fn small(world: &World, extra: &str) -> Configuration {
+    Configuration::cluster(world.cidr()).with_cluster(|it| {
+        (it.control_plane, it.workers) = (1, 1);
+        extra.clone_into(&mut it.extra);
+    })
+}
+
+/// Runs a script in which `WORKER` is the instance ID of the worker.
+async fn change_worker(world: &World, workspace: &Workspace, script: &str) {
+    let state = cluster(workspace).await;
+    world.run_boto3(&script.replace("WORKER", state["nodes"]["general-0"]["instance_id"].as_str().unwrap())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_documented_policy_is_sufficient() {
+async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     let world = World::start().await;
-    world.aws().set_policy(Some(documented_policy()));
-    let configuration = Configuration::cluster(world.cidr())
-        .with_cluster(|cluster| {
-            cluster.control_plane = 1;
-            cluster.workers = 1;
-            cluster.extra = "ingress = true\n  extensions = [\"siderolabs/iscsi-tools\"]".to_owned();
-        })
-        .with(|it| {
-            it.provider_extra = format!("image_factory = \"{}\"", world.aws().image_factory());
-            it.region_extra =
-                "dns {\n    zone     = \"inferadb.com\"\n    failover = \"PRIMARY\"\n    health_check {}\n  }".to_owned();
-            it.backup = Some("force_destroy = true\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned());
-        });
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    // It could be a backup store.
+    world.run_boto3("boto3.client('s3').create_bucket(Bucket='unrelated')").await;
+    let public = |tag: &str, ingress: bool, disk_type: &str| {
+        let tags = format!("tags = {{ {tag} = \"1\" }}");
+        small(&world, &format!("cloud_integration = false\ningress = {ingress}\n{tags}"))
+            .with_cluster(|it| it.control_plane_extra = format!("disk_type = \"{disk_type}\""))
+            .with(|it| it.region_extra = tags)
+    };
+    let workspace = world.workspace(Kind::Terraform, &public("old", true, "gp2"));
+    allow_only(&world, &[NETWORKS]);
     workspace.apply().await.unwrap().succeeds();
-    workspace.plan().await.unwrap().is_empty_plan();
+    world.aws().set_policy(None);
+    change_worker(&world, &workspace, CHANGE_INGRESS).await;
+    allow_only(&world, &[NETWORKS]);
+    apply(&workspace, &public("new", false, "gp3")).await;
+    let imported = workspace.copy().unwrap();
+    import_region_and_cluster(&imported).await;
+    imported.destroy().await.unwrap().succeeds();
+    assert_calls_equal(&world, BASE);
+
+    let private = |single: bool, path: &str| {
+        let network = format!("topology = \"private\"\nzones = [\"us-east-1a\", \"us-east-1b\"]\nsingle_nat_gateway = {single}");
+        let dns = format!("dns {{\nzone = \"inferadb.com\"\nfailover = \"PRIMARY\"\nhealth_check {{\npath = \"{path}\"\n}}\n}}");
+        Configuration::region(world.cidr()).with(|it| it.region_extra = format!("{network}\n{dns}"))
+    };
+    let workspace = world.workspace(Kind::OpenTofu, &private(false, "/old"));
+    allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
+    workspace.apply().await.unwrap().succeeds();
+    world.aws().set_policy(None);
+    world.run_boto3(CHANGE_ENDPOINT).await;
+    allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
+    apply(&workspace, &private(true, "/new")).await;
     workspace.destroy().await.unwrap().succeeds();
+    for policy in [NETWORKS, PRIVATE, DNS] {
+        assert_calls_equal(&world, policy);
+    }
+
+    world.aws().set_policy(None);
+    world.run_boto3("boto3.client('s3').delete_bucket(Bucket='unrelated')").await;
     world.assert_empty().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_policy_for_the_cloud_integration_equals_the_calls() {
+    let world = World::start().await;
+    let without = small(&world, "cloud_integration = false");
+    let with = |extra: &str| small(&world, &format!("cloud_integration = true\ndelete_volumes = true\n{extra}"));
+    let workspace = world.workspace(Kind::OpenTofu, &without);
+    allow_only(&world, &[NETWORKS, INTEGRATION]);
+    workspace.apply().await.unwrap().succeeds();
+
+    // Instances only lose their profiles if a failed apply is reverted.
+    let fault = Fault::Refuse { code: "NotToday".to_owned(), message: "No more OIDC providers.".to_owned() };
+    world.ledger().inject(Matcher::cloud("iam", "CreateOpenIDConnectProvider"), Injection::Fault(fault), Some(1));
+    workspace.write("main.tf", &with("").hcl()).unwrap();
+    workspace.apply().await.unwrap().fails().says(&["NotToday"]);
+    apply(&workspace, &without).await;
+
+    apply(&workspace, &with("tags = { old = \"1\" }")).await;
+    world.aws().set_policy(None);
+    change_worker(&world, &workspace, CHANGE_ROLES).await;
+    allow_only(&world, &[NETWORKS, INTEGRATION]);
+    apply(&workspace, &with("tags = { new = \"1\" }")).await;
+    apply(&workspace, &with("permissions_boundary = \"arn:aws:iam::123456789012:policy/boundary\"")).await;
+
+    world.aws().set_policy(None);
+    create_objects_of_controllers(&world, &cluster(&workspace).await).await;
+    allow_only(&world, &[NETWORKS, INTEGRATION]);
+    workspace.destroy().await.unwrap().succeeds();
+    assert_calls_equal(&world, INTEGRATION);
 }
 
 /// Elastic Load Balancing looks up the account's attributes and addresses as the user.

@@ -1,4 +1,4 @@
-//! Compares the IAM policy in the documentation with the AWS calls in the sources.
+//! Compares the IAM policies in the documentation with the AWS calls in the sources.
 
 #![allow(clippy::expect_used, clippy::unwrap_used, reason = "a test")]
 
@@ -9,6 +9,9 @@ use serde_json::Value;
 
 /// A call that needs no permission.
 const ALWAYS_ALLOWED: &str = "sts:GetCallerIdentity";
+
+/// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
+const MAX_CHARACTERS: usize = 6144;
 
 /// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing a role to S3, the key of encrypted objects,
 /// and what `CreateLoadBalancer` needs (Elastic Load Balancing user guide, "Elastic Load Balancing API permissions", and
@@ -71,6 +74,9 @@ fn documented_policy_matches_the_calls() {
     let page = std::fs::read_to_string(page).unwrap();
     let policies = page.split("```json").skip(1).filter_map(|rest| rest.split("```").next());
     let policies: Vec<Value> = policies.map(|policy| serde_json::from_str(policy).expect("a policy")).collect();
+    for policy in &policies {
+        assert!(policy.to_string().len() <= MAX_CHARACTERS, "IAM refuses this policy, because it is too long: {policy}");
+    }
     let allowed: BTreeSet<String> = policies
         .iter()
         .flat_map(|policy| policy["Statement"].as_array().unwrap())

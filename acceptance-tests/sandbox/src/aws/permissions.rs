@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 use super::ec2::images::glob;
 use super::request::{Request, Service};
 use super::response::AwsError;
+use crate::ledger::Ticket;
 
 /// Permissions of EC2 that load balancer actions need, because Elastic Load Balancing calls EC2 as the user.
 const LOAD_BALANCERS: &[(&str, &[&str])] = &[
@@ -183,8 +184,12 @@ fn s3(request: &Request, account: &str) -> Vec<Permission> {
     all
 }
 
-/// Returns whether a policy allows a permission. It can have `Allow` statements with actions, resources and `StringEquals`.
 fn allows(policy: &Json, permission: &Permission) -> bool {
+    !allowing_statements(policy, permission).is_empty()
+}
+
+/// Returns the statements that allow a permission. A policy can have `Allow` statements with actions, resources and `StringEquals`.
+fn allowing_statements<'p>(policy: &'p Json, permission: &Permission) -> Vec<&'p Json> {
     let texts = |value: &Json| -> Vec<String> {
         match value {
             Json::String(text) => vec![text.clone()],
@@ -200,12 +205,32 @@ fn allows(policy: &Json, permission: &Permission) -> bool {
                 })
         })
     };
-    policy["Statement"].as_array().into_iter().flatten().any(|statement| {
+    let statements = policy["Statement"].as_array().into_iter().flatten().filter(|statement| {
         statement["Effect"] == "Allow"
             && texts(&statement["Action"]).iter().any(|action| glob(action, &permission.action))
             && texts(&statement["Resource"]).iter().any(|resource| glob(resource, &permission.resource))
             && has_context(&statement["Condition"])
-    })
+    });
+    statements.collect()
+}
+
+/// Records in the ledger who sent a request (`UserAgent`), the permissions that it needs with each statement that allows them
+/// (`Allowed`, as `SID ACTION`), and those that no statement allows (`Denied`).
+pub(crate) fn record(policy: &Json, request: &Request, account: &str, ticket: &Ticket) {
+    let (mut allowed, mut denied) = (Vec::new(), Vec::new());
+    for permission in required(request, account) {
+        let statements = allowing_statements(policy, &permission);
+        for statement in &statements {
+            allowed.push(format!("{} {}", statement["Sid"].as_str().unwrap_or_default(), permission.action));
+        }
+        if statements.is_empty() {
+            denied.push(permission.action);
+        }
+    }
+    let agent = request.headers.get(http::header::USER_AGENT).and_then(|agent| agent.to_str().ok());
+    ticket.note("UserAgent", agent.unwrap_or_default());
+    ticket.note("Allowed", allowed);
+    ticket.note("Denied", denied);
 }
 
 /// Rejects a request if the policy does not allow everything that it needs.

@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 use acceptance_tests::terraform::Workspace;
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::Call;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use crate::assertions;
 use crate::configuration::Configuration;
-use crate::permissions::{documented_policy, policy_in_section};
+use crate::permissions::{INTEGRATION, NETWORKS, POOLS, policy_for};
 use crate::world::{World, was_applied};
 
-pub(super) const SECTION: &str = "Spot and autoscaling pools";
 pub(super) const ONE_ZONE: &str = "zones = [\"us-east-1a\"]";
 pub(super) const TWO_ZONES: &str = "zones = [\"us-east-1a\", \"us-east-1b\"]";
 pub(super) const PATCH: &str = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]";
@@ -114,8 +113,26 @@ pub(super) async fn ingress_targets(world: &World) -> BTreeSet<String> {
 }
 
 pub(super) fn policy_with_groups() -> Json {
-    let mut policy = documented_policy();
-    let statements = policy_in_section(SECTION)["Statement"].as_array().unwrap().clone();
-    policy["Statement"].as_array_mut().unwrap().extend(statements);
-    policy
+    policy_for(&[NETWORKS, INTEGRATION, POOLS])
+}
+
+/// Asserts that a pool with one zone and one machine type has each of its settings exactly once. Its only policy is the mixed instances
+/// policy, which must name the only launch template. The role of its nodes has one policy, too.
+pub(super) async fn assert_configured_once(world: &World, pool: &str, place: &str) {
+    let script = format!(
+        r"[group] = groups('{pool}')
+policy = group['MixedInstancesPolicy']['LaunchTemplate']
+iam = boto3.client('iam')
+print(json.dumps(dict(
+    policy_template=policy['LaunchTemplateSpecification']['LaunchTemplateId'],
+    overrides=len(policy['Overrides']),
+    suspended=len(group['SuspendedProcesses']),
+    hooks=len(scaling.describe_lifecycle_hooks(AutoScalingGroupName=group['AutoScalingGroupName'])['LifecycleHooks']),
+    role_policies=[len(iam.list_role_policies(RoleName=role['RoleName'])['PolicyNames']) for role in iam.list_roles()['Roles']],
+)))"
+    );
+    let actual: Json = serde_json::from_str(&scaling(world, &script).await).unwrap();
+    let template = world.inventory().await.of("launch-template")[0].id.clone();
+    let expected = json!({"policy_template": template, "overrides": 1, "suspended": 1, "hooks": 1, "role_policies": [1, 1]});
+    assert_eq!(actual, expected, "{place}");
 }

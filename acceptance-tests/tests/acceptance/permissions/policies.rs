@@ -1,0 +1,80 @@
+//! Reads the IAM policies in `docs/guides/aws-permissions.md`, and compares them with the calls in the ledger.
+
+use std::collections::BTreeSet;
+
+use acceptance_tests::terraform::tool::repository;
+use serde_json::{Value as Json, json};
+
+use crate::world::World;
+
+/// The policies, by the headings of their sections.
+pub(super) const BASE: &str = "Regions and clusters";
+pub(crate) const NETWORKS: &str = "New networks";
+pub(super) const PRIVATE: &str = "Private regions";
+pub(super) const DNS: &str = "DNS records";
+pub(crate) const INTEGRATION: &str = "Cloud integration";
+pub(crate) const IMAGES: &str = "Images with extensions";
+pub(crate) const SNAPSHOTS: &str = "Snapshots of etcd";
+pub(crate) const BACKUPS: &str = "Backup stores";
+pub(crate) const POOLS: &str = "Spot and autoscaling pools";
+
+/// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied ones, such as `iam:PassRole` for a
+/// new instance, are there: the sandbox records all permissions that a call needs.
+const NOT_RECORDED: [&str; 4] = [
+    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this and the next one are needed.
+    "FirstGroupOfTheAccount iam:CreateServiceLinkedRole",
+    // Only with `autoscaling_role_arn`.
+    "OwnServiceLinkedRole iam:PassRole",
+    // Only after the deletion of a network was blocked for five minutes, to name what blocks it.
+    "Networks ec2:DescribeNetworkInterfaces",
+    // Only if somebody has removed the audience of an OIDC provider. moto cannot change audiences.
+    "RolesForPods iam:AddClientIDToOpenIDConnectProvider",
+];
+
+fn statements(heading: &str) -> Vec<Json> {
+    let page = std::fs::read_to_string(repository().join("docs/guides/aws-permissions.md")).unwrap();
+    let section = page.split_once(&format!("\n## {heading}\n")).expect("the section in the page").1;
+    let policy = section.split("```json").nth(1).and_then(|rest| rest.split("```").next()).expect("a policy in the section");
+    let policy: Json = serde_json::from_str(policy).unwrap();
+    policy["Statement"].as_array().unwrap().clone()
+}
+
+/// Returns the base policy together with those of these features.
+pub(crate) fn policy_for(features: &[&str]) -> Json {
+    let all: Vec<Json> = [BASE].iter().chain(features).flat_map(|heading| statements(heading)).collect();
+    json!({ "Statement": all })
+}
+
+/// Returns all policies except that for pools.
+pub(crate) fn documented_policy() -> Json {
+    policy_for(&[NETWORKS, PRIVATE, DNS, INTEGRATION, IMAGES, SNAPSHOTS, BACKUPS])
+}
+
+/// Makes the sandbox deny what neither the base policy nor those of these features allow.
+pub(crate) fn allow_only(world: &World, features: &[&str]) {
+    world.aws().set_policy(Some(policy_for(features)));
+}
+
+/// Returns the permissions that the sandbox has recorded under a key for the provider's calls. Tests make their own with boto3.
+fn recorded(world: &World, key: &str) -> BTreeSet<String> {
+    let calls = world.ledger().calls();
+    let own = calls.iter().filter(|call| call.detail["UserAgent"].as_str().is_some_and(|agent| !agent.starts_with("Boto3")));
+    own.filter_map(|call| call.detail[key].as_array()).flatten().map(|it| it.as_str().unwrap().to_owned()).collect()
+}
+
+/// Asserts that no call of the provider was denied, even one whose failure it ignores, and that it has used all of a policy.
+#[track_caller]
+pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
+    let (used, denied) = (recorded(world, "Allowed"), recorded(world, "Denied"));
+    let mut unused = Vec::new();
+    for statement in statements(heading) {
+        let sid = statement["Sid"].as_str().unwrap();
+        unused.extend(statement["Action"].as_array().unwrap().iter().map(|action| format!("{sid} {}", action.as_str().unwrap())));
+    }
+    unused.retain(|permission| !used.contains(permission) && !NOT_RECORDED.contains(&permission.as_str()));
+    assert!(
+        denied.is_empty() && unused.is_empty(),
+        "the policy `{heading}` in templates/guides/aws-permissions.md differs from the calls\n\
+         called, but not allowed: {denied:#?}\nallowed, but not called: {unused:#?}"
+    );
+}
