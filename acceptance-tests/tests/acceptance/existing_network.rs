@@ -92,6 +92,7 @@ fn cluster(network: &Network) -> Configuration {
 async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
+    crate::permissions::allow_only(&world, &[crate::permissions::INTEGRATION]);
     let before = world.inventory().await;
     let workspace = world.workspace(kind, &cluster(&network));
     workspace.apply().await.unwrap().succeeds();
