@@ -102,7 +102,8 @@ impl Cloud {
         let account = self.account(&request)?;
         let account = account.as_str();
         let policy = self.state().policy.clone();
-        if let Some(policy) = policy {
+        let is_boto3 = request.headers.get(http::header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(b"Boto3"));
+        if let Some(policy) = policy.filter(|_| !is_boto3) {
             permissions::record(&policy, &request, account, ticket);
             permissions::check(&policy, &request, account)?;
         }
@@ -265,7 +266,7 @@ impl Aws {
         state.impaired.extend(since.map(|since| (instance_id.to_owned(), since.into())));
     }
 
-    /// Allows only what this IAM policy allows. `None` allows everything.
+    /// Allows only what this IAM policy allows. `None` allows everything. boto3 is exempt: with it, tests act as an administrator.
     pub fn set_policy(&self, policy: Option<serde_json::Value>) {
         self.cloud.state().policy = policy.map(Arc::new);
     }

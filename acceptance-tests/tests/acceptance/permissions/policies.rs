@@ -55,11 +55,10 @@ pub(crate) fn allow_only(world: &World, features: &[&str]) {
     world.aws().set_policy(Some(policy_for(features)));
 }
 
-/// Returns the permissions that the sandbox has recorded under a key for the provider's calls. Tests make their own with boto3.
+/// Returns the permissions that the sandbox has recorded under a key for the provider's calls.
 fn recorded(world: &World, key: &str) -> BTreeSet<String> {
     let calls = world.ledger().calls();
-    let own = calls.iter().filter(|call| call.detail["UserAgent"].as_str().is_some_and(|agent| !agent.starts_with("Boto3")));
-    own.filter_map(|call| call.detail[key].as_array()).flatten().map(|it| it.as_str().unwrap().to_owned()).collect()
+    calls.iter().filter_map(|call| call.detail[key].as_array()).flatten().map(|it| it.as_str().unwrap().to_owned()).collect()
 }
 
 /// Asserts that no call of the provider was denied, even one whose failure it ignores, and that it has used all of a policy.
