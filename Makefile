@@ -146,7 +146,7 @@ flux-full-tests: $(KUSTOMIZE) $(ETCD) $(KUBECTL) $(KUBE_APISERVER)
 	cargo test --locked --workspace --no-fail-fast --test server_side -- --nocapture $(TEST)
 
 bench: ## Measure the speed of the provider and the Flux plugin
-	@# The programs that we compare with need Go's usual optimizations.
+	@# Build the Go programs with their usual optimizations, so that the comparison is fair.
 	@$(MAKE) BUILD=$(BUILD)/bench GO_COMPILER_FLAGS= bench-run
 
 bench-run: $(KUSTOMIZE) $(KUBECTL) $(FLATE) $(TIME_PROVIDER) $(MACHINERY)

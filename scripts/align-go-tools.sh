@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../acceptance-tests/tools"
 
 tools=(crd-oracle flux-oracle helm kubernetes kustomize terraform-docs tflint tfplugindocs tofu vale versitygw)
-# Libraries that decide how a tool reads configurations stay as its authors chose them.
+# These libraries affect how a tool parses configurations, so each tool keeps its own versions.
 keep='hashicorp/hcl|hashicorp/terraform|zclconf/|yaml\.in/|cel-go|/kustomize/'
 
 requirements() { awk '$2 ~ /^v[0-9]/ && $3 != "=>" { print $1, $2 }' "$@" | grep -vE "$keep"; }

@@ -161,7 +161,7 @@ while ec2.describe_nat_gateways(NatGatewayIds=[gateway])["NatGateways"][0]["Stat
     world.run_boto3(delete).await;
     let changed = region(&world, &format!("{zones}\n  single_nat_gateway = true\n  public_ingress = true"));
     workspace.write("main.tf", &changed.hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["Another ingress load balancer replaces the existing one"]);
+    workspace.plan().await.unwrap().has_changes().warns(&["The ingress load balancer will be replaced"]);
     workspace.apply_plan().await.unwrap().succeeds();
     let inventory = world.inventory().await;
     assert_eq!((count(&inventory, "nat-gateway"), count(&inventory, "elastic-ip")), (1, 1));

@@ -40,7 +40,7 @@ pub struct Descriptor {
     pub health_checks: Option<HealthCheckLimits>,
     /// The cloud's name of the quota on the public addresses of NAT gateways, for clouds that have one.
     pub nat_address_quota: Option<&'static str>,
-    /// End of the ID of the role with which groups launch machines by default, for clouds that have one.
+    /// ID suffix of the default role that groups use to launch machines, for clouds that have one.
     pub default_group_role: Option<&'static str>,
     /// Archive storage class of buckets, for clouds that have one.
     pub archive: Option<ArchiveClass>,

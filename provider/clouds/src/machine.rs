@@ -20,7 +20,7 @@ pub trait MachineApi: Send + Sync {
         Ok(None)
     }
 
-    /// Returns the quota that machines of this type and pricing count towards, if the cloud tells it.
+    /// Returns the quota that machines of this type and pricing count towards, if the cloud reports it.
     async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
         let _ = (machine_type, pricing);
         Ok(None)

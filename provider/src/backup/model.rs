@@ -111,7 +111,7 @@ pub(crate) struct Replica {
     /// Name of the replica bucket. Defaults to the bucket's name with `-replica` at the end.
     #[attr(optional, computed, validate = validators::bucket)]
     pub(crate) name: Value<String>,
-    /// ARN of an IAM policy to use as the permissions boundary of `replication_role`. It must allow the replication.
+    /// ARN of an IAM policy to use as the permissions boundary of `replication_role`. The policy must allow S3 to replicate objects.
     #[attr(optional, validate = crate::cluster::policy_arn)]
     pub(crate) permissions_boundary: Value<String>,
 }

@@ -75,8 +75,8 @@ pub(crate) struct ClusterModel {
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// Whether the API load balancer has a public address. Always `true` in a region with `topology = "public"`. Defaults to
-    /// `false` in a region with `topology = "private"`, where `public_endpoint = true` requires `kubernetes_api_allowed_cidrs`
-    /// and `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot
+    /// `false` in a private region. To set it to `true` there, also set `kubernetes_api_allowed_cidrs` and
+    /// `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot
     /// change this attribute on an existing cluster. Not supported on Docker.
     #[attr(optional, computed)]
     pub(crate) public_endpoint: Value<bool>,
@@ -105,8 +105,8 @@ pub(crate) struct ClusterModel {
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) control_plane_instance_profile: Value<String>,
     /// Name of an existing IAM instance profile for the workers. Defaults to one that the provider creates. If you change it, the nodes keep
-    /// running, except for those of spot and autoscaling pools, which are replaced. You cannot set it while such pools use the
-    /// provider's profile: first apply with `count` instead of their `spot` and `autoscaling` blocks.
+    /// running, except for those of spot and autoscaling pools, which are replaced. If such pools already exist, replace their `spot` and
+    /// `autoscaling` blocks with `count` and apply before you first set this attribute.
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) worker_instance_profile: Value<String>,
     /// ARN of an IAM policy to use as the permissions boundary of the roles that the provider creates for the nodes.
@@ -124,7 +124,7 @@ pub(crate) struct ClusterModel {
     /// Defaults to `15m`.
     #[attr(optional, validate = validators::duration)]
     pub(crate) drain_timeout: Value<String>,
-    /// ARN of the service-linked role with which Auto Scaling launches the nodes of spot and autoscaling pools. Defaults to
+    /// ARN of the service-linked role that Auto Scaling uses to launch the nodes of spot and autoscaling pools. Defaults to
     /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Not supported on Docker.
     #[attr(optional, validate = groups::role_arn)]
     pub(crate) autoscaling_role_arn: Value<String>,
@@ -176,14 +176,14 @@ pub(crate) struct ClusterModel {
     /// Address of the Talos API, with the port if it is not 50000.
     #[attr(computed)]
     pub(crate) talos_endpoint: Value<String>,
-    /// ID by which controllers know the cluster, as in the tag `kubernetes.io/cluster/ID`: `ENVIRONMENT-REGION-NAME`. Null without
-    /// `cloud_integration`.
+    /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag `kubernetes.io/cluster/ID`. Null
+    /// without `cloud_integration`.
     #[attr(computed)]
     pub(crate) cloud_cluster_id: Value<String>,
     /// Issuer of service-account tokens before `cloud_integration` was enabled on the running cluster. The API servers still accept its tokens.
     #[attr(computed)]
     pub(crate) previous_issuer_url: Value<String>,
-    /// ARN of the issuer in IAM, for the trust policies of roles. Null without `cloud_integration`.
+    /// ARN of the cluster's IAM OIDC provider, for the trust policies of roles. Null without `cloud_integration`.
     #[attr(computed)]
     pub(crate) oidc_provider_arn: Value<String>,
     /// Documents that must be public at `oidc_issuer_url`, by path: `.well-known/openid-configuration` and `openid/v1/jwks`.
@@ -284,7 +284,7 @@ pub(crate) struct WorkerPool {
     #[attr(required, validate = validators::pool_name)]
     pub(crate) name: Value<String>,
     /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are drained and deleted. Required
-    /// without `autoscaling`. With `autoscaling`, it is only the initial number, defaults to `min`, and changes have no effect.
+    /// without `autoscaling`. With `autoscaling`, it is the initial size and defaults to `min`. Later changes then have no effect.
     #[attr(optional, computed, validate = validators::worker_count)]
     pub(crate) count: Value<i64>,
     /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`. If you change it, new nodes
@@ -329,7 +329,7 @@ pub(crate) struct WorkerPool {
     /// `spot-instance=true:NoSchedule`. Changes of versions, patches, labels, taints and disks replace the nodes. Not supported on Docker.
     #[block]
     pub(crate) spot: Value<Spot>,
-    /// Limits within which the cluster autoscaler resizes the pool, in an Auto Scaling group per zone. Requires `cloud_integration`. Changes of
+    /// Size limits for the cluster autoscaler. The pool gets an Auto Scaling group per zone. Requires `cloud_integration`. Changes of
     /// versions, patches, labels, taints and disks replace the nodes. Not supported on Docker.
     #[block]
     pub(crate) autoscaling: Value<Autoscaling>,

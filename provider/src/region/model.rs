@@ -14,6 +14,8 @@ use super::validators;
 ///
 /// If creation is interrupted, the next apply resumes it. A region cannot be destroyed or replaced while it contains clusters or
 /// backup stores.
+///
+/// For `topology` and `network`, see the guide [Private and existing networks](https://github.com/inferadb/deploy/blob/main/docs/guides/networks.md).
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionModel {
     /// Name of the region: lower-case letters, digits and hyphens, at most 24 characters. On AWS, `nyc1`, `sfo1` and `lon1` stand
@@ -38,12 +40,12 @@ pub(crate) struct RegionModel {
     /// `public_endpoint = true`. Defaults to `public`. You cannot change it on an existing region. Not supported on Docker.
     #[attr(optional, computed, validate = validators::topology)]
     pub(crate) topology: Value<String>,
-    /// Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but no node reaches the internet
-    /// while that zone has an outage. Defaults to `false`.
+    /// Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but an outage of that zone
+    /// disconnects all nodes from the internet. Defaults to `false`.
     #[attr(optional)]
     pub(crate) single_nat_gateway: Value<bool>,
     /// Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`. If you change it,
-    /// another load balancer with another address replaces the existing one. Not supported on Docker.
+    /// the load balancer is replaced and gets a new address. Not supported on Docker.
     #[attr(optional)]
     pub(crate) public_ingress: Value<bool>,
     /// Availability zones to create subnets in, at most 8. Defaults to the first three that offer the machine types `small`,
@@ -101,7 +103,7 @@ pub(crate) struct RegionModel {
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
 
     /// Existing network to use instead of a new one. The provider creates load balancers, nodes and security groups in it, and deletes them
-    /// with the region and its clusters. It changes nothing else. Not supported on Docker.
+    /// with the region and its clusters. It does not change routes or gateways. Not supported on Docker.
     #[block(requires_replace)]
     pub(crate) network: Value<Network>,
     /// DNS record for the ingress load balancer. Not supported on Docker.
@@ -122,8 +124,9 @@ pub(crate) struct Network {
     /// private region, it needs outbound internet access, for example through a NAT gateway.
     #[attr(required, requires_replace, validate = validators::subnet_ids)]
     pub(crate) subnet_ids: Value<BTreeMap<String, Value<String>>>,
-    /// IDs of the subnets for load balancers with public addresses in a private region, in the same availability zones. Each needs a route to an
-    /// internet gateway and 8 free addresses. Required for `public_ingress = true`, and for clusters with `public_endpoint = true`.
+    /// IDs of the subnets for the public load balancers of a private region, by availability zone. Use the zones of `subnet_ids`. Each
+    /// subnet needs a route to an internet gateway and 8 free addresses. Required for `public_ingress = true`, and for clusters
+    /// with `public_endpoint = true`.
     #[attr(optional, requires_replace, validate = validators::subnet_ids)]
     pub(crate) public_subnet_ids: Value<BTreeMap<String, Value<String>>>,
 }

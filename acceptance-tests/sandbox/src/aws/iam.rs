@@ -125,7 +125,7 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
 /// Validates the URL of an OIDC provider (IAM API reference, `CreateOpenIDConnectProvider`).
 async fn check_issuer(cloud: &Cloud, request: &Request) -> Result<(), AwsError> {
     let url = request.parameters.get("Url").unwrap_or_default();
-    // Without any scheme, the code is another one (`OpenIDConnectProvider` in `moto/iam/models.py` of getmoto/moto).
+    // A URL without a scheme gets a different error code (`OpenIDConnectProvider` in `moto/iam/models.py` of getmoto/moto).
     if !url.contains("://") {
         return Err(AwsError::new("ValidationError", "Invalid Open ID Connect Provider URL"));
     }

@@ -77,7 +77,7 @@ pub(super) async fn assert_healthy(world: &World, workspace: &Workspace, count: 
     world.assert_valid_nodes();
 }
 
-/// Asserts that all instances and launch templates require tokens for instance metadata, whose responses do not reach the pod network.
+/// Asserts that all instances and launch templates require IMDSv2, with a hop limit that keeps pods out.
 #[track_caller]
 pub(super) fn assert_metadata_is_for_the_host_network(world: &World) {
     let calls = world.ledger().calls();

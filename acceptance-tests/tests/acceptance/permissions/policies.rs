@@ -21,7 +21,7 @@ pub(crate) const POOLS: &str = "Spot and autoscaling pools";
 /// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied ones, such as `iam:PassRole` for a
 /// new instance, are there: the sandbox records all permissions that a call needs.
 const NOT_RECORDED: [&str; 4] = [
-    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this and the next one are needed.
+    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this permission and the next are needed.
     "FirstGroupOfTheAccount iam:CreateServiceLinkedRole",
     // Only with `autoscaling_role_arn`.
     "OwnServiceLinkedRole iam:PassRole",
@@ -62,7 +62,7 @@ fn recorded(world: &World, key: &str) -> BTreeSet<String> {
     own.filter_map(|call| call.detail[key].as_array()).flatten().map(|it| it.as_str().unwrap().to_owned()).collect()
 }
 
-/// Asserts that no call of the provider was denied, even one whose failure it ignores, and that it has used all of a policy.
+/// Asserts that the provider used every permission of a policy, and that no call was denied. That includes calls whose errors it ignores.
 #[track_caller]
 pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
     let (used, denied) = (recorded(world, "Allowed"), recorded(world, "Denied"));

@@ -29,7 +29,7 @@ impl Aws {
             .await
     }
 
-    /// Fails without credentials. A later call could not explain why, because the SDK reports the error of a profile only once.
+    /// Explains missing credentials here, because the SDK reports a profile's error only to the first caller.
     async fn account_of_credentials(&self) -> Result<Option<String>> {
         let account = self.clients().account_of_credentials().await;
         account.map_err(|error| Error::MissingCredentials {

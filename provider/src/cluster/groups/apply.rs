@@ -28,7 +28,7 @@ pub(in crate::cluster) struct AppliedGroups<'a> {
 }
 
 /// Creates and updates all planned groups, and waits until their nodes are ready. From now on, they launch nodes with the planned versions, so all
-/// API servers must already run that of Kubernetes. `prior` is `None` for a new cluster.
+/// API servers must already run the planned Kubernetes version. `prior` is `None` for a new cluster.
 pub(in crate::cluster) async fn apply_groups<'a>(
     cluster_context: &'a ClusterContext<'a>,
     prior: Option<&ClusterModel>,
@@ -119,7 +119,9 @@ impl AppliedGroups<'_> {
     pub(super) async fn apply(&self, spec: &GroupSpec) -> Result<(), Diagnostics> {
         let (pool, zone) = (&spec.machine.pool, &spec.machine.zone);
         let applied = self.cluster_context.cloud().apply_group(&self.cluster_context.cluster_ref(), spec).await;
-        applied.map_err(|error| diagnostics::apply_error(&format!("Cannot apply pool `{pool}` in `{zone}`"), &error).into())
+        applied.map_err(|error| {
+            diagnostics::apply_error(&format!("Cannot create or update pool `{pool}` in `{zone}`"), &error).into()
+        })
     }
 
     /// Replaces outdated nodes, drains and deletes surplus ones, and deletes the groups that are no longer planned.
@@ -151,7 +153,7 @@ impl AppliedGroups<'_> {
 
     /// Deletes the Kubernetes nodes of instances that no longer exist, in case no cloud controller does it.
     async fn delete_lost_nodes(&self) -> Result<(), Diagnostics> {
-        // The nodes first: each of them then has an instance that the cloud lists, unless it is lost.
+        // List the nodes before the instances. Otherwise, a node that has just joined would look lost.
         let nodes = self.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
         let addresses: BTreeSet<String> =
             self.cluster_context.groups().await?.addresses.iter().map(ToString::to_string).collect();

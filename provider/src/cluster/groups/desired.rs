@@ -24,7 +24,7 @@ pub(in crate::cluster) const SPOT_TAINT: &str = "spot-instance=true:NoSchedule";
 /// A spot or autoscaling pool in the configuration. Its numbers are for all zones together.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::cluster) struct DesiredGroup {
-    /// Stands for each of its nodes.
+    /// Settings that all its nodes share.
     pub(in crate::cluster) node: DesiredNode,
     /// Further machine types, as configured.
     pub(in crate::cluster) other_types: Vec<String>,
@@ -104,7 +104,7 @@ fn taint_key(taint: &str) -> &str {
     taint.split(['=', ':']).next().unwrap_or_default()
 }
 
-/// Returns a hash of what a running node of a group cannot change. Nodes with another one are replaced.
+/// Returns a hash of the settings that are fixed when a node launches. Nodes with a different hash are replaced.
 pub(in crate::cluster) fn revision(
     model: &ClusterModel,
     configs: &ConfigGenerator<'_>,

@@ -1,4 +1,4 @@
-//! Compares the existing groups with the state. Which nodes a group has is no drift, as long as they are up to date.
+//! Compares the existing groups with the state. Nodes that come and go are not drift, but outdated nodes are.
 
 use std::collections::BTreeSet;
 
@@ -63,14 +63,14 @@ fn differences(
     let is_default = |role: &str| cloud.descriptor().default_group_role.is_some_and(|end| role.ends_with(end));
     let role = state.autoscaling_role_arn.as_str().filter(|role| !is_default(role));
     [
-        (!pool.node.zones.is_empty() && !pool.node.zones.contains(&group.zone), "is in no zone of its pool"),
-        (group.size != part.size, "has other size limits"),
-        (group.machine_types != pool.machine_types(cloud), "has other instance types"),
-        (group.spot != part.spot, "has other settings for Spot Instances"),
-        (group.is_autoscaled != pool.is_autoscaled, "has other tags for the cluster autoscaler"),
-        (group.target_group_ids.is_empty() == (state.ingress.known() == Some(&true)), "has other target groups"),
-        (group.role.as_deref() != role, "has another service-linked role"),
-        (revision.is_some_and(|revision| revision != group.revision), "launches nodes with another version, config or disk"),
+        (!pool.node.zones.is_empty() && !pool.node.zones.contains(&group.zone), "is outside the zones of its pool"),
+        (group.size != part.size, "has different size limits"),
+        (group.machine_types != pool.machine_types(cloud), "has different instance types"),
+        (group.spot != part.spot, "has different settings for Spot Instances"),
+        (group.is_autoscaled != pool.is_autoscaled, "has different tags for the cluster autoscaler"),
+        (group.target_group_ids.is_empty() == (state.ingress.known() == Some(&true)), "has different target groups"),
+        (group.role.as_deref() != role, "has a different service-linked role"),
+        (revision.is_some_and(|revision| revision != group.revision), "launches nodes with a different version, config or disk"),
         (has_outdated, "has outdated nodes"),
         (group.detaching > 0, "is detaching nodes"),
     ]

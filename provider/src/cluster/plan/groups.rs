@@ -81,7 +81,7 @@ pub(super) fn with_groups(
 ) -> BTreeMap<String, DesiredNode> {
     let mut nodes = planned.clone();
     for group in changed_groups(prior, plan).values() {
-        // During a replacement, there are two.
+        // Even a pool with one node has two during a replacement.
         let launched = (0..group.size.max.max(2)).map(|index| DesiredNode { index, ..group.node.clone() });
         nodes.extend(launched.map(|node| (node.name(), node)));
     }
@@ -108,7 +108,7 @@ pub(super) async fn check_groups(
             Diagnostic::error("Cannot set `worker_instance_profile` while spot or autoscaling pools exist")
                 .detail(
                     "The provider would delete the instance profile that their nodes use. First apply without `worker_instance_profile`, \
-                     and with `count` instead of the `spot` and `autoscaling` blocks. That moves the pods to on-demand nodes. Then set \
+                     and with `count` instead of the `spot` and `autoscaling` blocks. That moves the pods to On-Demand Instances. Then set \
                      `worker_instance_profile`, and add the blocks again.",
                 )
                 .at(path!("worker_instance_profile")),
@@ -125,14 +125,14 @@ pub(super) async fn check_groups(
         } else if lacks_integration && prior.and_then(|prior| prior.pool(name)).is_none_or(|pool| pool.spot.is_null()) {
             cx.warn(
                 Diagnostic::warning(format!("Interrupted nodes of pool `{name}` stay in Kubernetes"))
-                    .detail("Without a cloud controller, only an apply that changes the cluster deletes their Node objects. Set `cloud_integration = true`.")
+                    .detail("Without the cloud controller manager, their Node objects remain until an apply changes the cluster. Set `cloud_integration = true`.")
                     .at(path.clone().attribute("spot")),
             );
         }
         if let Some((key, _)) = reserved(&group.node).next() {
             errors.push(
                 Diagnostic::error(format!("Nodes of pool `{name}` cannot have the label `{key}`"))
-                    .detail("They join while Terraform does not run, and Kubernetes does not let a kubelet set this label. Choose another key.")
+                    .detail("Kubernetes does not let a kubelet set this label. The provider cannot set it either, because these nodes join between applies. Choose another key.")
                     .at(path.attribute("labels")),
             );
         }
@@ -144,8 +144,8 @@ pub(super) async fn check_groups(
         errors.push(
             Diagnostic::error("Nodes of spot and autoscaling pools cannot reach a restricted Kubernetes API")
                 .detail(format!(
-                    "In a public region, each node needs a firewall rule for its public address, but these nodes start while Terraform does not \
-                     run. Allow `{ANYWHERE}`, or use a region with `topology = \"private\"`."
+                    "In a public region, each node needs a firewall rule for its public address, but these nodes start between applies. \
+                     Allow `{ANYWHERE}`, or use a region with `topology = \"private\"`."
                 ))
                 .at(path!("kubernetes_api_allowed_cidrs")),
         );
@@ -223,7 +223,7 @@ fn unavailable_in_zones(machine_type: &MachineType, other: &MachineType, zones: 
     })
 }
 
-/// Checks that the groups can tell the autoscaler the labels and taints of their nodes.
+/// Checks that the labels and taints of each autoscaling pool fit into the tags that the autoscaler reads.
 pub(super) fn check_node_templates(
     cloud: &dyn Cloud,
     plan: &ClusterModel,

@@ -118,7 +118,7 @@ fn default_ecr_credentials(controller: &CloudController, config: &ClusterModel) 
     Some(has_official_image(config) && version.minor() >= controller.credential_provider_since && !is_configured)
 }
 
-/// Returns whether the nodes boot an official image, to which `extensions` can add.
+/// Returns whether the nodes boot an official image, with or without `extensions`.
 fn has_official_image(config: &ClusterModel) -> bool {
     config.image.is_null() && config.schematic_id.is_null()
 }
@@ -137,7 +137,8 @@ fn check_official_image(controller: &CloudController, config: &ClusterModel) -> 
     }
 }
 
-/// Refuses a schematic or image of the user's while kubelets need the credential provider, unless the user confirms that it has the program.
+/// A custom image or schematic may lack the credential provider. Unless `ecr_credentials = true` confirms that it is there, a new image
+/// disables `ecr_credentials`, and a new schematic is refused.
 fn check_credential_provider(prior: &ClusterModel, config: &ClusterModel, plan: &mut ClusterModel, errors: &mut Diagnostics) {
     if prior.ecr_credentials.known() != Some(&true)
         || config.ecr_credentials.is_unknown()
@@ -218,10 +219,10 @@ fn check_enabling(prior: &ClusterModel, plan: &ClusterModel, configs: &[MachineC
 fn enabling_warning(prior: &ClusterModel) -> Diagnostic {
     let name = prior.name.as_str().unwrap_or_default();
     let is_single = prior.control_plane.known().is_some_and(|block| block.count.known() == Some(&1));
-    let outage = if is_single { " The Kubernetes API is down meanwhile." } else { "" };
+    let outage = if is_single { " The Kubernetes API is down during each restart." } else { "" };
     Diagnostic::warning(format!("Cluster `{name}` gets a new issuer of service-account tokens"))
         .detail(format!(
-            "The API servers restart up to three times, one at a time.{outage} Existing tokens stay valid, and no node reboots for this. You cannot \
+            "The API servers restart up to three times, one at a time.{outage} Existing tokens stay valid, and no node reboots for this change. You cannot \
              disable `cloud_integration` afterwards.\n\nIf you have attached instance profiles yourself, the apply replaces them. To keep them, set \
              `control_plane_instance_profile` and `worker_instance_profile`."
         ))
@@ -248,7 +249,7 @@ pub(super) fn check_config(configs: &ConfigGenerator<'_>, node: &DesiredNode, co
     };
     Err(Diagnostic::error(format!("A patch for {} conflicts with `cloud_integration`", node.group()))
         .detail(format!(
-            "The patch {conflict}. Remove that from the patch, or set `cloud_integration = false` if the cluster is new."
+            "The patch {conflict}. Remove this setting from the patch, or set `cloud_integration = false` if the cluster is new."
         ))
         .at(node.config_path()))
 }
@@ -269,9 +270,10 @@ pub(super) async fn check_public_buckets(
         Ok(false) => errors.push(
             Diagnostic::error("The account blocks public buckets")
                 .detail(
-                    "The cloud reads the public keys of the cluster from a public bucket, so that pods can assume roles. Allow public bucket \
-                     policies in the account's settings. Or set `oidc_issuer_url` to an `https` URL where you publish `oidc_documents`, \
-                     such as that of a CDN. Or set `cloud_integration = false`.",
+                    "The cloud reads the public keys of the cluster from a public bucket, so that pods can assume roles. Do one of these:\n\n\
+                     - Allow public bucket policies in the account's settings.\n\
+                     - Set `oidc_issuer_url` to an `https` URL, and publish `oidc_documents` there, for example on a CDN.\n\
+                     - Set `cloud_integration = false`.",
                 )
                 .at(path!("cloud_integration")),
         ),

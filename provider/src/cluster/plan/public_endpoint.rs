@@ -29,7 +29,7 @@ pub(super) async fn plan_public_endpoint(
     match (config.public_endpoint.known(), is_private) {
         (None, _) if config.public_endpoint.is_null() => plan.public_endpoint = (!is_private).into(),
         (Some(false), false) => errors.push(
-            Diagnostic::error("A public region has only public endpoints")
+            Diagnostic::error("`public_endpoint` cannot be `false` in a public region")
                 .detail("Remove `public_endpoint`, or create the cluster in a region with `topology = \"private\"`.")
                 .at(path!("public_endpoint")),
         ),
@@ -45,7 +45,7 @@ pub(super) async fn plan_public_endpoint(
                     errors.push(
                         Diagnostic::error(format!("`{attribute}` is missing"))
                             .detail(
-                                "A public endpoint in a private region must be limited to CIDR blocks, such as those of your CI.",
+                                "A public endpoint in a private region must be limited to CIDR blocks. List the blocks that Terraform and your users connect from.",
                             )
                             .at(attribute),
                     );

@@ -12,7 +12,7 @@ use crate::cluster::groups::{DesiredGroup, desired_groups};
 use crate::cluster::model::ClusterModel;
 use crate::provider_data::ProviderData;
 
-/// The plan goes on without the check after this time.
+/// The plan skips the check if it takes longer.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Numbers of nodes by machine type and pricing.
@@ -45,7 +45,7 @@ pub(super) async fn warn_about_quota(
     }
 }
 
-/// Counts the nodes that the apply creates: all additional ones, and one that replaces another. Those of groups count as `machine_type`.
+/// Counts the nodes that the apply adds, plus one replacement if it replaces nodes. Assumes that groups launch their `machine_type`.
 fn new_nodes(
     cloud: ProviderType,
     prior: Option<&ClusterModel>,

@@ -54,7 +54,7 @@ pub(super) async fn check_quota(cx: &PlanContext<ProviderData>, connection: &Con
     }
 }
 
-/// Refuses another topology for an existing region, and plans what else changes.
+/// Refuses to change the topology of an existing region. Plans changes to its NAT gateways and its ingress load balancer.
 pub(super) fn plan_update(
     cx: &PlanContext<ProviderData>,
     prior: &RegionModel,
@@ -70,9 +70,9 @@ pub(super) fn plan_update(
         let (before, after) = (before.as_str(), after.as_str());
         return Err(Diagnostic::error("The topology of an existing region cannot change")
             .detail(format!(
-                "Nodes keep the addresses that they were created with. To move from `{before}` to `{after}`:\n\n\
-                 1. Restore `topology = \"{before}\"`. Add a second `inferadb_region` with another `name` and `cidr_block`, and `topology = \
-                 \"{after}\"`.\n\
+                "Existing nodes cannot gain or lose their public addresses. To move from `{before}` to `{after}`:\n\n\
+                 1. Restore `topology = \"{before}\"`. Add a second `inferadb_region` with `topology = \"{after}\"`, another \
+                 `name` and `cidr_block`, and the same `provider_region`.\n\
                  2. Create a cluster in it. With `restore_from`, it starts from a snapshot of the existing cluster.\n\
                  3. Move the traffic, for example with the `dns` block. Then destroy the old cluster and this region."
             ))
@@ -90,7 +90,7 @@ pub(super) fn plan_update(
     if public_ingress(prior) != public_ingress(plan) {
         plan.ingress_address = Value::unknown();
         cx.warn(
-            Diagnostic::warning("Another ingress load balancer replaces the existing one")
+            Diagnostic::warning("The ingress load balancer will be replaced")
                 .detail(
                     "Changing `public_ingress` requires a new load balancer, which has a new address. The region accepts no traffic for a few \
                      minutes. The provider updates the record in the `dns` block. Update all other references to `ingress_address` yourself.",

@@ -39,7 +39,7 @@ async fn blocks(cloud: &Cloud, caller: Caller<'_>, bucket: &str, setting: &str) 
     tree.is_ok_and(|tree| tree.text_of(setting).eq_ignore_ascii_case("true"))
 }
 
-/// Returns the ID under which the state has the time at which a bucket accepts public policies.
+/// Returns the state's key for the time when a bucket starts to accept public policies.
 fn block_id(bucket: &str) -> String {
     format!("public-access-block/{bucket}")
 }

@@ -45,7 +45,7 @@ pub(super) async fn tag(
         let needs_tags = |id: &String| {
             let subnet = all.iter().find(|subnet| subnet.subnet_id() == Some(id));
             let existing = subnet.map(|subnet| tags::from_ec2(subnet.tags())).unwrap_or_default();
-            // Every cluster can use a subnet without a cluster tag. The first such tag would hide it from those of other people.
+            // Every cluster can use a subnet without a cluster tag. Adding the first such tag would hide it from other clusters.
             let is_for_all = region.in_existing_network && !existing.keys().any(|key| key.starts_with(tags::KUBERNETES_CLUSTER));
             !is_for_all && !set.keys().all(|key| existing.contains_key(key))
         };

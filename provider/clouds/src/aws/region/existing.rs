@@ -160,7 +160,7 @@ fn check_subnet(
     if free < FREE_ADDRESSES {
         return Some((
             format!("Subnet `{id}` has {free} free addresses"),
-            format!("A load balancer needs {FREE_ADDRESSES}, and each node one. Use a larger subnet."),
+            format!("A load balancer needs {FREE_ADDRESSES}, and each node needs one. Use a larger subnet."),
         ));
     }
     let target = route_table(tables, vpc, id).and_then(default_route);
@@ -173,7 +173,7 @@ fn check_subnet(
         ),
         (Topology::Private, None) => (
             format!("Subnet `{id}` has no route to the internet"),
-            "Nodes pull images from there. Add a route for `0.0.0.0/0`, for example to a NAT gateway.",
+            "Nodes need it to pull images. Add a route for `0.0.0.0/0`, for example to a NAT gateway.",
         ),
         (Topology::Private, Some(true)) => (
             format!("Subnet `{id}` is public"),

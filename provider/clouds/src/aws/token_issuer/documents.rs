@@ -133,7 +133,7 @@ pub(crate) async fn publish(
     let client = &aws.clients().s3;
     let partition = &aws.identity().await?.partition;
     let make_public = async {
-        // Reads may not show yet that a new bucket blocks public policies.
+        // A new bucket blocks public policies, even if reads do not show that yet.
         if !status.allows_public || !status.is_readable {
             // Access by ACLs stays blocked.
             let block = PublicAccessBlockConfiguration::builder()

@@ -9,8 +9,9 @@ use crate::{ClusterRef, Error, Result};
 
 /// The audience of tokens for AWS, which is the default of the pod identity webhook.
 const AUDIENCE: &str = "sts.amazonaws.com";
-/// Thumbprint of a root CA of S3, as in kops (`pkg/model/awsmodel/oidc_provider.go`). Without one, IAM gets it from the issuer, whose documents
-/// are not public yet. IAM ignores it for certificates of the CAs that AWS trusts (IAM API reference, `CreateOpenIDConnectProvider`).
+/// Thumbprint of a root CA of S3, as in kops (`pkg/model/awsmodel/oidc_provider.go`). Without a thumbprint, IAM would contact the
+/// issuer before its documents are public. IAM ignores the thumbprint for CAs that AWS trusts
+/// (IAM API reference, `CreateOpenIDConnectProvider`).
 const THUMBPRINT: &str = "9e99a48a9960b14926bb7f3b02e22da2b0ab7280";
 
 pub(crate) fn arn(identity: &Identity, url: &str) -> String {
