@@ -45,10 +45,8 @@ cluster:
           cilium-endpoint-gc-interval: "5m0s"
           nodes-gc-interval: "5m0s"
           debug: "false"
-          debug-verbose: ""
           metrics-sampling-interval: "5m"
           enable-policy: "default"
-          policy-cidr-match-mode: ""
           operator-prometheus-serve-addr: ":9963"
           enable-metrics: "true"
           enable-policy-secrets-sync: "true"
@@ -101,7 +99,6 @@ cluster:
           kube-proxy-replacement-healthz-bind-address: ""
           enable-no-service-endpoints-routable: "true"
           bpf-lb-sock: "false"
-          nodeport-addresses: ""
           enable-health-check-nodeport: "true"
           enable-dynamic-source-lookup-nodeport: "false"
           enable-health-check-loadbalancer-ip: "false"
@@ -949,7 +946,6 @@ cluster:
                 command:
                 - cilium-dbg
                 - build-config
-                - "--k8s-api-server-urls="
                 env:
                 - name: K8S_NODE_NAME
                   valueFrom:
