@@ -46,6 +46,23 @@ for route in table["Routes"]:
         ec2.delete_route(RouteTableId=table["RouteTableId"], DestinationPrefixListId=route["DestinationPrefixListId"])
 "#;
 
+/// Associates one subnet of each route table with the main route table.
+const CHANGE_ASSOCIATIONS: &str = r#"
+ec2 = boto3.client("ec2")
+tables = ec2.describe_route_tables()["RouteTables"]
+for table in [table for table in tables if table.get("Tags")]:
+    [main] = [other for other in tables if other["VpcId"] == table["VpcId"] and not other.get("Tags")]
+    association = table["Associations"][0]
+    ec2.disassociate_route_table(AssociationId=association["RouteTableAssociationId"])
+    ec2.associate_route_table(RouteTableId=main["RouteTableId"], SubnetId=association["SubnetId"])
+"#;
+
+/// Prints the number of subnets of each of the provider's route tables.
+const COUNT_ASSOCIATIONS: &str = r#"
+tables = boto3.client("ec2").describe_route_tables()["RouteTables"]
+print(sorted(len(table["Associations"]) for table in tables if table.get("Tags")))
+"#;
+
 /// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy and a permissions boundary.
 const CHANGE_ROLES: &str = r#"
 ec2, iam = boto3.client("ec2"), boto3.client("iam")
@@ -111,9 +128,10 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
     workspace.apply().await.unwrap().succeeds();
     world.aws().set_policy(None);
-    world.run_boto3(CHANGE_ENDPOINT).await;
+    world.run_boto3(&[CHANGE_ENDPOINT, CHANGE_ASSOCIATIONS].concat()).await;
     allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
     apply(&workspace, &private(true, "/new")).await;
+    assert_eq!(world.run_boto3(COUNT_ASSOCIATIONS).await, "[1, 1, 2]");
     workspace.destroy().await.unwrap().succeeds();
     for policy in [NETWORKS, PRIVATE, DNS] {
         assert_calls_equal(&world, policy);

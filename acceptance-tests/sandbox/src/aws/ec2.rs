@@ -158,6 +158,7 @@ pub(crate) async fn execute(
         }
         "RevokeSecurityGroupIngress" => security_groups::describe_revoked(cloud, request, account).await?,
         "CreateRoute" | "ReplaceRoute" => dependencies::check_route(cloud, request, account).await?,
+        "AssociateRouteTable" => dependencies::check_association(cloud, request, account).await?,
         "DeleteSubnet" => dependencies::check_subnet(cloud, request, account).await?,
         "DeleteSecurityGroup" => dependencies::check_security_group(cloud, request, account).await?,
         "DeleteVpc" => dependencies::check_vpc(cloud, request, account).await?,

@@ -124,6 +124,20 @@ pub(crate) async fn check_detach(cloud: &Cloud, request: &Request, account: &str
     Ok(())
 }
 
+/// `AssociateRouteTable`: a subnet has one route table. moto returns the association with the other table instead.
+pub(crate) async fn check_association(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
+    let (table, Some(subnet)) = (parameter(request, "RouteTableId"), request.parameters.get("SubnetId")) else { return Ok(()) };
+    let filter = [("Filter.1.Name", "association.subnet-id"), ("Filter.1.Value.1", subnet)];
+    let tables = cloud.moto.ec2(caller(request, account), "DescribeRouteTables", &filter).await?;
+    if tables.at(&["routeTableSet", "item", "routeTableId"]).is_none_or(|existing| existing.text() == table) {
+        return Ok(());
+    }
+    Err(AwsError::new(
+        "Resource.AlreadyAssociated",
+        format!("the specified association for route table {table} conflicts with an existing association"),
+    ))
+}
+
 /// Records when routes can use an internet gateway that was just attached.
 pub(crate) fn record_attachment(cloud: &Cloud, request: &Request) {
     let from = Instant::now() + cloud.config.timing.visible_after;

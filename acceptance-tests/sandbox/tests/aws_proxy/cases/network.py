@@ -147,7 +147,10 @@ def a_client_token_returns_the_first_route_table_even_if_it_was_deleted():
 def a_route_table_used_by_a_subnet_cannot_be_deleted():
     vpc_id = create_vpc()
     table_id = ec2.create_route_table(VpcId=vpc_id)["RouteTable"]["RouteTableId"]
-    association = ec2.associate_route_table(RouteTableId=table_id, SubnetId=create_subnet(vpc_id))["AssociationId"]
+    other_id = ec2.create_route_table(VpcId=vpc_id)["RouteTable"]["RouteTableId"]
+    subnet_id = create_subnet(vpc_id)
+    association = ec2.associate_route_table(RouteTableId=table_id, SubnetId=subnet_id)["AssociationId"]
+    expect_error("Resource.AlreadyAssociated", ec2.associate_route_table, RouteTableId=other_id, SubnetId=subnet_id)
     expect_error("DependencyViolation", ec2.delete_route_table, RouteTableId=table_id)
     ec2.disassociate_route_table(AssociationId=association)
     ec2.delete_route_table(RouteTableId=table_id)

@@ -8,7 +8,7 @@ use futures_util::future::try_join_all;
 use super::parts::{self, Parts};
 use crate::aws::call::{Api, CONSISTENCY_TIMEOUT, Poll, random_token};
 use crate::aws::client::Aws;
-use crate::aws::failure::is_gone;
+use crate::aws::failure::{ignore_not_found, is_gone};
 use crate::aws::inventory::FRESH;
 use crate::aws::{naming, tags};
 use crate::{AnchorResource, Error, RegionSpec, Result, Subnet};
@@ -159,22 +159,59 @@ pub(crate) async fn set_default_route(aws: &Aws, table: &RouteTable, gateway: &s
 
 /// Associates each subnet with the route table.
 pub(crate) async fn associate(aws: &Aws, table: &RouteTable, subnets: &[Subnet]) -> Result<()> {
-    let client = &aws.clients().ec2;
     let id = table.route_table_id().unwrap_or_default();
-    let is_missing = |subnet: &&Subnet| !table.associations().iter().any(|a| a.subnet_id() == Some(subnet.id.as_str()));
-    try_join_all(subnets.iter().filter(is_missing).map(|subnet| async move {
-        let associated = aws
-            .call(Api::Ec2, "ec2:AssociateRouteTable", format!("subnet `{}`", subnet.id))
-            .retry_not_found()
-            .send(|| client.associate_route_table().route_table_id(id).subnet_id(&subnet.id).send())
-            .await;
-        match associated {
-            Err(failure) if !failure.is(&["Resource.AlreadyAssociated"]) => Err(failure),
-            _ => Ok(()),
-        }
-    }))
-    .await?;
+    let missing = subnets.iter().filter(|subnet| association(table, &subnet.id).is_none());
+    try_join_all(missing.map(|subnet| associate_subnet(aws, id, &subnet.id))).await?;
     Ok(())
+}
+
+/// Returns the ID of a subnet's association with a route table.
+fn association<'t>(table: &'t RouteTable, subnet: &str) -> Option<&'t str> {
+    table.associations().iter().find(|association| association.subnet_id() == Some(subnet))?.route_table_association_id()
+}
+
+/// A subnet has one route table. If that is another one, disassociates it first, as kops does (`awstasks/routetableassociation.go`).
+async fn associate_subnet(aws: &Aws, table: &str, subnet: &str) -> Result<()> {
+    let client = &aws.clients().ec2;
+    let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
+    let mut has_disassociated = false;
+    loop {
+        let associated = aws
+            .call(Api::Ec2, "ec2:AssociateRouteTable", format!("subnet `{subnet}`"))
+            .retry_not_found()
+            .send(|| client.associate_route_table().route_table_id(table).subnet_id(subnet).send())
+            .await;
+        let failure = match associated {
+            Ok(_) => return Ok(()),
+            Err(failure) if failure.is(&["Resource.AlreadyAssociated"]) => failure,
+            Err(failure) => return Err(failure.into()),
+        };
+        let tables = aws.all_route_tables(FRESH).await?;
+        let existing = tables.iter().find_map(|other| Some((other.route_table_id()?, association(other, subnet)?)));
+        if let Some((other, id)) = existing {
+            // An earlier attempt whose response was lost has associated it.
+            if other == table {
+                return Ok(());
+            }
+            disassociate(aws, other, id).await?;
+            // Without a pause, because the subnet now uses the main route table, which has no default route.
+            if !std::mem::replace(&mut has_disassociated, true) {
+                continue;
+            }
+        }
+        if !poll.pause().await {
+            return Err(failure.into());
+        }
+    }
+}
+
+async fn disassociate(aws: &Aws, table: &str, association: &str) -> Result<()> {
+    let client = &aws.clients().ec2;
+    let disassociated = aws
+        .call(Api::Ec2, "ec2:DisassociateRouteTable", format!("route table `{table}`"))
+        .send(|| client.disassociate_route_table().association_id(association).send())
+        .await;
+    ignore_not_found(disassociated).map(drop)
 }
 
 /// Deletes internet gateways that earlier attempts left behind.
@@ -230,15 +267,7 @@ pub(crate) async fn delete_table(aws: &Aws, table: &RouteTable) -> Result<bool> 
     }
     // An unmanaged subnet uses it. Ours are deleted, so the association can go.
     for association in table.associations().iter().filter(|association| association.main() != Some(true)) {
-        let association = association.route_table_association_id().unwrap_or_default();
-        let disassociated = aws
-            .call(Api::Ec2, "ec2:DisassociateRouteTable", format!("route table `{id}`"))
-            .send(|| client.disassociate_route_table().association_id(association).send())
-            .await;
-        match disassociated {
-            Err(failure) if !failure.is_not_found() => return Err(failure.into()),
-            _ => {}
-        }
+        disassociate(aws, id, association.route_table_association_id().unwrap_or_default()).await?;
     }
     Ok(false)
 }
