@@ -148,7 +148,7 @@ pub(crate) async fn execute(
         "DescribeNatGateways" => return nat_gateways::describe(cloud, request, account).await,
         "DeleteNatGateway" => return nat_gateways::delete(cloud, request, account),
         "DescribeVpcEndpoints" => return vpc_endpoints::describe(cloud, request, account).await,
-        "DeleteVpcEndpoints" => return Ok(vpc_endpoints::delete(cloud, request, account)),
+        "DeleteVpcEndpoints" => return vpc_endpoints::delete(cloud, request, account).await,
         "CreateVpcEndpoint" => vpc_endpoints::check(cloud, request, account).await?,
         "AllocateAddress" => addresses::check_quota(cloud, request, account).await?,
         "ReleaseAddress" => addresses::check_release(cloud, request)?,

@@ -51,9 +51,17 @@ pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) ->
     Ok(visibility::hide(cloud, request, response.replaced(&tree)))
 }
 
-/// `DeleteVpcEndpoints`.
-pub(crate) fn delete(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Response {
+/// `DeleteVpcEndpoints`: succeeds even for unknown IDs, and lists them under `unsuccessful`.
+pub(crate) async fn delete(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {
+    let endpoints = existing(cloud, caller(request, account)).await?;
+    let mut unsuccessful = Element::new("unsuccessful");
     for id in request.parameters.list("VpcEndpointId") {
+        if !endpoints.iter().any(|item| item.text_of("vpcEndpointId") == id) {
+            let message = format!("The Vpc Endpoint Id '{id}' does not exist");
+            let error = Element::new("error").leaf("code", "InvalidVpcEndpoint.NotFound").leaf("message", &message);
+            unsuccessful.push(Element::new("item").node(error).leaf("resourceId", id));
+            continue;
+        }
         if !cloud.state().deleted_endpoints.insert(id.to_owned()) {
             continue;
         }
@@ -68,7 +76,7 @@ pub(crate) fn delete(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Re
         });
     }
     let response = Element::new("DeleteVpcEndpointsResponse").leaf("requestId", "sandbox");
-    Response::xml(&response.node(Element::new("unsuccessful")))
+    Ok(Response::xml(&response.node(unsuccessful)))
 }
 
 /// `ModifyVpcEndpoint`: adds the routes that moto leaves out, but deletes with the endpoint.

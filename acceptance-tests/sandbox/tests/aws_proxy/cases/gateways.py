@@ -72,5 +72,7 @@ def an_endpoint_keeps_its_route_and_its_vpc_until_it_is_deleted():
     expect_error("RouteAlreadyExists", ec2.create_vpc_endpoint, **request)
     expect_error("InvalidVpcEndpointId.NotFound", ec2.describe_vpc_endpoints, VpcEndpointIds=["vpce-0123"])
     expect_error("DependencyViolation", ec2.delete_vpc, VpcId=vpc_id)
-    ec2.delete_vpc_endpoints(VpcEndpointIds=[endpoint_id])
+    unknown_id = "vpce-0123456789abcdef0"
+    [failed] = ec2.delete_vpc_endpoints(VpcEndpointIds=[unknown_id, endpoint_id])["Unsuccessful"]
+    assert (failed["ResourceId"], failed["Error"]["Code"]) == (unknown_id, "InvalidVpcEndpoint.NotFound")
     eventually(lambda: ec2.delete_vpc(VpcId=vpc_id))
