@@ -301,8 +301,13 @@ async fn converts_imports_and_removes_pools() {
     assert_healthy(&world, &second, 4).await;
     assert!(world.inventory().await.of("auto-scaling-group").is_empty());
 
-    // Without groups, it needs no permissions for them.
-    world.aws().set_policy(Some(documented_policy()));
+    // Without groups, it needs no permissions for them. Nor does it need those for policies that others add to the roles of nodes.
+    let mut policy = documented_policy();
+    let optional = ["iam:DetachRolePolicy", "iam:ListAttachedRolePolicies", "iam:ListRolePolicies"];
+    for statement in policy["Statement"].as_array_mut().unwrap() {
+        statement["Action"].as_array_mut().unwrap().retain(|action| !optional.contains(&action.as_str().unwrap()));
+    }
+    world.aws().set_policy(Some(policy));
     second.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }

@@ -63,7 +63,8 @@ tables = boto3.client("ec2").describe_route_tables()["RouteTables"]
 print(sorted(len(table["Associations"]) for table in tables if table.get("Tags")))
 "#;
 
-/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy and a permissions boundary.
+/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy, an inline policy and a permissions
+/// boundary.
 const CHANGE_ROLES: &str = r#"
 ec2, iam = boto3.client("ec2"), boto3.client("iam")
 found = ec2.describe_iam_instance_profile_associations(Filters=[{"Name": "instance-id", "Values": ["WORKER"]}])
@@ -74,6 +75,7 @@ ec2.replace_iam_instance_profile_association(AssociationId=association["Associat
 document = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "ssm:*", "Resource": "*"}]}
 policy = iam.create_policy(PolicyName="ssm", PolicyDocument=json.dumps(document))["Policy"]["Arn"]
 iam.attach_role_policy(RoleName=other, PolicyArn=policy)
+iam.put_role_policy(RoleName=other, PolicyName="ssm", PolicyDocument=json.dumps(document))
 iam.put_role_permissions_boundary(RoleName=other, PermissionsBoundary=policy)
 "#;
 

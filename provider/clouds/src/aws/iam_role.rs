@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::call::Api;
 use super::client::Aws;
-use super::failure::{Failure, ignore_not_found};
+use super::failure::{Failure, ignore_not_found, is_gone};
 use super::tags::{self, Tags};
 use crate::{Error, Result};
 
@@ -115,8 +115,57 @@ pub(crate) async fn put_policy(aws: &Aws, name: &str, policy_name: &str, policy:
     Ok(())
 }
 
-/// Detaches the managed policies of a role, which would prevent its deletion. Tools such as Systems Manager attach some to the roles of instances.
-pub(crate) async fn detach_policies(aws: &Aws, name: &str) -> Result<()> {
+/// Deletes a role with its inline policy.
+pub(crate) async fn delete(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
+    delete_policy(aws, name, policy_name).await?;
+    delete_empty(aws, name).await
+}
+
+/// Like [`delete`], but also removes the policies of others, as kops does (`DeleteIAMRole` in `pkg/resources/aws/aws.go`). Tools such as
+/// Systems Manager add some to the roles of instances.
+pub(crate) async fn delete_with_all_policies(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
+    let client = &aws.clients().iam;
+    delete_policy(aws, name, policy_name).await?;
+    let deleted = aws.call(Api::Iam, "iam:DeleteRole", describe(name)).send(|| client.delete_role().role_name(name).send()).await;
+    if is_gone(deleted)? {
+        return Ok(());
+    }
+    let (inline, attached) = tokio::join!(delete_policies(aws, name), detach_policies(aws, name));
+    for result in [inline, attached] {
+        match result {
+            // The conflict can also be with the policy that was just deleted. That one ends by itself.
+            Err(error @ Error::Denied { .. }) => {
+                tracing::warn!(role = name, %error, "cannot remove the other policies of the role")
+            }
+            other => other?,
+        }
+    }
+    delete_empty(aws, name).await
+}
+
+async fn delete_policy(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
+    let client = &aws.clients().iam;
+    let deleted = aws
+        .call(Api::Iam, "iam:DeleteRolePolicy", describe(name))
+        .send(|| client.delete_role_policy().role_name(name).policy_name(policy_name).send())
+        .await;
+    ignore_not_found(deleted).map(drop)
+}
+
+/// Deletes the inline policies of a role.
+async fn delete_policies(aws: &Aws, name: &str) -> Result<()> {
+    let client = &aws.clients().iam;
+    // A page has 100, and all of them together have at most 10,240 characters.
+    let call = aws.call(Api::Iam, "iam:ListRolePolicies", describe(name));
+    let response = ignore_not_found(call.send(|| client.list_role_policies().role_name(name).send()).await)?;
+    for policy_name in response.map(|response| response.policy_names).unwrap_or_default() {
+        delete_policy(aws, name, &policy_name).await?;
+    }
+    Ok(())
+}
+
+/// Detaches the managed policies of a role.
+async fn detach_policies(aws: &Aws, name: &str) -> Result<()> {
     let client = &aws.clients().iam;
     // A role has at most 25, which is less than a page.
     let call = aws.call(Api::Iam, "iam:ListAttachedRolePolicies", describe(name));
@@ -129,14 +178,9 @@ pub(crate) async fn detach_policies(aws: &Aws, name: &str) -> Result<()> {
     Ok(())
 }
 
-/// Deletes a role with its inline policy.
-pub(crate) async fn delete(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
+/// Deletes a role whose policies were removed.
+async fn delete_empty(aws: &Aws, name: &str) -> Result<()> {
     let client = &aws.clients().iam;
-    let deleted = aws
-        .call(Api::Iam, "iam:DeleteRolePolicy", describe(name))
-        .send(|| client.delete_role_policy().role_name(name).policy_name(policy_name).send())
-        .await;
-    ignore_not_found(deleted)?;
     let deleted = aws
         .call(Api::Iam, "iam:DeleteRole", describe(name))
         // IAM takes a while to notice that the policy is deleted.

@@ -112,12 +112,11 @@ pub(super) async fn delete(aws: &Aws, name: &str) -> Result<()> {
         .send(|| client.remove_role_from_instance_profile().instance_profile_name(name).role_name(name).send())
         .await;
     ignore_not_found(removed)?;
-    iam_role::detach_policies(aws, name).await?;
     let delete_profile = async {
         let call = aws.call(Api::Iam, "iam:DeleteInstanceProfile", describe(name)).retry_codes(&["DeleteConflict"]);
         ignore_not_found(call.send(|| client.delete_instance_profile().instance_profile_name(name).send()).await)
     };
-    tokio::try_join!(delete_profile, iam_role::delete(aws, name, POLICY)).map(drop)
+    tokio::try_join!(delete_profile, iam_role::delete_with_all_policies(aws, name, POLICY)).map(drop)
 }
 
 /// Lists the names of the account's profiles that have a role.
