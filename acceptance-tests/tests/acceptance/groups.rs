@@ -13,6 +13,7 @@ use tokio::sync::oneshot;
 use self::support::{
     ONE_ZONE, PATCH, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy, assert_metadata_is_for_the_host_network,
     autoscaling, cluster, groups, ingress_targets, instances, nodes, policy_with_groups, pool, scaling, sizes,
+    wait_for_more_calls,
 };
 use crate::assertions;
 use crate::import::import_region_and_cluster;
@@ -341,8 +342,16 @@ async fn explains_why_nodes_cannot_be_launched() {
                    service-linked role for EC2 Spot Instances.";
     world.aws().aws().refuse_spot_instances(Some(refusal));
     workspace.apply().await.unwrap().fails().says(&["pool `spot` in `us-east-1a`", "--aws-service-name spot.amazonaws.com"]);
-    world.aws().aws().refuse_spot_instances(None);
-    apply(&workspace, &configuration).await;
+
+    // The apply waits until EC2 knows a new instance profile.
+    let refusal = "Value (nodes) for parameter iamInstanceProfile.name is invalid. Invalid IAM Instance Profile name";
+    world.aws().aws().refuse_spot_instances(Some(refusal));
+    let profile_appears = async {
+        // The sandbox tries a launch every second, and the provider checks at most three times a second.
+        wait_for_more_calls(&world, &workspace, "DescribeScalingActivities", 15).await;
+        world.aws().aws().refuse_spot_instances(None);
+    };
+    tokio::join!(apply(&workspace, &configuration), profile_appears);
     assert_eq!(groups(&world, "spot").await[0]["ServiceLinkedRoleARN"], role);
 
     // A shortage blocks only the changes that need new nodes.

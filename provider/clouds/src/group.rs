@@ -217,4 +217,6 @@ pub struct LaunchFailure {
     pub id: String,
     /// The cause.
     pub error: Error,
+    /// Whether the cause usually ends by itself, because an earlier change is not visible everywhere yet.
+    pub is_temporary: bool,
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use acceptance_tests::terraform::Workspace;
 use sandbox::kube_api::PodKind;
-use sandbox::ledger::Call;
+use sandbox::ledger::{Call, Matcher};
 use serde_json::{Value as Json, json};
 
 use crate::assertions;
@@ -37,6 +37,14 @@ pub(super) async fn apply(workspace: &Workspace, configuration: &Configuration) 
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
+}
+
+/// Waits until the sandbox has answered this many more calls of an action.
+pub(super) async fn wait_for_more_calls(world: &World, workspace: &Workspace, action: &str, count: usize) {
+    let matcher = Matcher::action(action);
+    let total = world.ledger().count(&matcher) + count;
+    let calls = world.ledger().wait_answered(&matcher, total, workspace.limit()).await;
+    assert!(calls.is_some(), "fewer than {count} more calls of {action}");
 }
 
 /// Runs Python with the client `scaling`, and `groups(pool)`, which returns the groups of a pool by zone.

@@ -67,7 +67,10 @@ impl AppliedGroups<'_> {
                 };
                 let desired = group.desired.max(spec.size.min) as usize;
                 if group.machines.len() < desired {
-                    self.check_launches(group, failures.entry(zone.clone()).or_default()).await?;
+                    if let Some(cause) = self.check_launches(group, failures.entry(zone.clone()).or_default()).await? {
+                        // First, so that the error at the deadline has it.
+                        problems.insert(0, cause);
+                    }
                     problems.push(format!("{} of {desired} instances run in `{zone}`", group.machines.len()));
                 }
                 if group.detaching > 0 {
@@ -106,17 +109,22 @@ impl AppliedGroups<'_> {
         Ok(unready.iter().map(|(machine, problem)| format!("`{}` {problem}", machine.id)).collect())
     }
 
-    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts since the last success.
-    async fn check_launches(&self, group: &Group, failures: &mut BTreeSet<String>) -> Result<(), Diagnostics> {
+    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts since the last success. Temporary failures do
+    /// not count: it returns their cause.
+    async fn check_launches(&self, group: &Group, failures: &mut BTreeSet<String>) -> Result<Option<String>, Diagnostics> {
         let summary = format!("Cannot launch the nodes of pool `{}` in `{}`", group.pool, group.zone);
         let failed = |error: &clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, error));
         let Some(failure) = self.cluster_context.cloud().launch_failure(group).await.map_err(|error| failed(&error))? else {
             failures.clear();
-            return Ok(());
+            return Ok(None);
         };
+        if failure.is_temporary {
+            // The other lines have advice for an apply that stops.
+            return Ok(failure.error.to_string().lines().next().map(str::to_owned));
+        }
         if failures.insert(failure.id) {
             tracing::warn!(group = group.id, error = %failure.error, "cannot launch an instance");
         }
-        if failures.len() >= MAX_FAILED_LAUNCHES { Err(failed(&failure.error)) } else { Ok(()) }
+        if failures.len() >= MAX_FAILED_LAUNCHES { Err(failed(&failure.error)) } else { Ok(None) }
     }
 }

@@ -260,6 +260,8 @@ pub(super) async fn launch_failure(aws: &Aws, group: &str) -> Result<Option<Laun
     Ok(failed.map(|launch| LaunchFailure {
         id: launch.activity_id().unwrap_or_default().to_owned(),
         error: launch_error(object, launch.status_message().unwrap_or("Auto Scaling gives no reason")),
+        // EC2 does not know a new profile for a while (hashicorp/terraform-provider-aws#31282).
+        is_temporary: launch.status_message().is_some_and(|cause| cause.contains("Invalid IAM Instance Profile")),
     }))
 }
 
