@@ -258,6 +258,11 @@ impl Aws {
         self.cloud.state().spot_refusal = reason.map(str::to_owned);
     }
 
+    /// Keeps new targets of load balancers `initial`, as AWS can for minutes. `false` starts their health checks.
+    pub fn hold_new_targets(&self, hold: bool) {
+        self.cloud.state().holds_new_targets = hold;
+    }
+
     /// Makes the status check of an instance fail since this time. `None` makes it pass again.
     pub fn set_impaired(&self, instance_id: &str, since: Option<SystemTime>) {
         let mut state = self.cloud.state();

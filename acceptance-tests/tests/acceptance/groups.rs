@@ -464,14 +464,26 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool() {
             cluster(&world, &[]).with(|it| it.region_extra = "topology = \"private\"\nsingle_nat_gateway = true".to_owned());
         configuration.with_cluster(|it| {
             it.workers = 0;
-            it.extra =
-                format!("cloud_integration = {integration}\n{restricted}\n{}", pool("spot", &["count = 2", zones, "spot {}"]));
+            let spot = pool("spot", &["count = 2", zones, "spot {}"]);
+            it.extra = format!("cloud_integration = {integration}\ningress = true\n{restricted}\n{spot}");
         })
     };
     let workspace = world.workspace(Kind::OpenTofu, &with("false", ""));
     workspace.apply().await.unwrap().succeeds().warns(&["Interrupted nodes of pool `spot` stay in Kubernetes"]);
     let old = instances(&world, "spot").await;
-    apply(&workspace, &with("true", "")).await;
+
+    // The second node stays in the ingress load balancer until the replacement of the first one is healthy.
+    support::wait_for_healthy_ingress(&world).await;
+    world.aws().aws().hold_new_targets(true);
+    let load_balancer = async {
+        wait_for_more_calls(&world, &workspace, "TerminateInstances", 1).await;
+        // Three checks of both target groups.
+        wait_for_more_calls(&world, &workspace, "DescribeTargetHealth", 6).await;
+        assert_eq!(world.ledger().count(&Matcher::action("DetachInstances")), 1);
+        world.aws().aws().hold_new_targets(false);
+    };
+    let integrated = with("true", "");
+    tokio::join!(apply(&workspace, &integrated), load_balancer);
     assert_healthy(&world, &workspace, 3).await;
     let new = instances(&world, "spot").await;
     assert!(new.is_disjoint(&old));

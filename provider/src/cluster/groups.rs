@@ -5,11 +5,13 @@
 //! | `desired` | the groups that a configuration asks for |
 //! | `apply` | creates and updates them. Start here |
 //! | `roll`, `wait` | replace and delete their nodes, and wait for new ones |
+//! | `ingress` | waits until new nodes receive traffic, before the next ones are replaced |
 //! | `drift` | what a refresh reports |
 
 mod apply;
 mod desired;
 mod drift;
+mod ingress;
 mod roll;
 mod wait;
 

@@ -82,6 +82,8 @@ pub(crate) struct State {
     pub(crate) autoscaling_roles: BTreeSet<String>,
     /// Why Auto Scaling gets no Spot Instances.
     pub(crate) spot_refusal: Option<String>,
+    /// Whether new targets of load balancers stay `initial`.
+    pub(crate) holds_new_targets: bool,
     pub(crate) instance_quota: Option<usize>,
     /// Since when instances fail their status check, by ID.
     pub(crate) impaired: BTreeMap<String, time::OffsetDateTime>,

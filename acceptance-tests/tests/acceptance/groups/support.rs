@@ -136,6 +136,15 @@ pub(super) async fn ingress_targets(world: &World) -> BTreeSet<String> {
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
 }
 
+/// Waits until all targets of the ingress load balancer are healthy.
+pub(super) async fn wait_for_healthy_ingress(world: &World) {
+    let script = r"elb = boto3.client('elbv2')
+for group in elb.describe_target_groups()['TargetGroups']:
+    if group['Port'] in (30080, 30443):
+        elb.get_waiter('target_in_service').wait(TargetGroupArn=group['TargetGroupArn'], WaiterConfig={'Delay': 1})";
+    world.run_boto3(script).await;
+}
+
 pub(super) fn policy_with_groups() -> Json {
     policy_for(&[NETWORKS, INTEGRATION, POOLS])
 }

@@ -23,9 +23,14 @@ impl AppliedGroups<'_> {
     pub(super) async fn roll(&self, pool: &str, max_surge: usize) -> Result<(), Diagnostics> {
         let mut groups = self.wait_for_nodes(pool).await?;
         self.taint_outdated(pool, &groups).await?;
+        let mut expected = self.expected_targets(pool, &groups).await?;
         // Each node needs a round to be detached, and one to be deleted.
         let nodes: usize = groups.of_pool(pool).map(|group| group.machines.len()).sum();
         for _ in 0..2 * nodes + SPARE_ROUNDS {
+            // After the drains, because a new node may only become healthy with the pods that they evict.
+            if !groups.detached.iter().any(|machine| machine.pool == pool) {
+                groups = Box::pin(self.wait_for_targets(pool, groups, &mut expected)).await?;
+            }
             let detached: Vec<&GroupMachine> = groups.detached.iter().filter(|machine| machine.pool == pool).collect();
             for machine in &detached {
                 self.delete_node(machine).await?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::load_balancer;
+use super::target_group::TargetState;
 use crate::aws::Cloud;
 use crate::load_balancer::accepts_connections;
 
@@ -80,6 +81,9 @@ fn due_checks(cloud: &Cloud) -> Vec<Check> {
         for listener in load_balancer.listeners.values() {
             let Some(group) = state.target_groups.get(&listener.target_group) else { continue };
             for (key, target) in group.targets.iter().filter(|(_, target)| !target.is_draining()) {
+                if state.holds_new_targets && target.state == TargetState::Initial {
+                    continue;
+                }
                 let port = group.health_port.unwrap_or(target.address.port());
                 let groups = state.instances.get(&key.0).map(|instance| instance.groups.as_slice()).unwrap_or_default();
                 let allowed = state.firewall.allows_load_balancer(load_balancer, *target.address.ip(), groups, port, None);
