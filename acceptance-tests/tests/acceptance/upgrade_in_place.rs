@@ -182,19 +182,38 @@ async fn names_the_disruption_budget_that_blocks_a_drain() {
 async fn stops_if_a_node_does_not_come_back() {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let extra = "timeouts {\n    update = \"45s\"\n  }".to_owned();
-    let configuration = configuration(&world, "v1.13.9", 2).with_cluster(|it| it.extra = extra);
+    let configuration = configuration(&world, "v1.14.1", 2).with_cluster(|it| it.control_plane = 1);
     let workspace = create(&world, Kind::Terraform, &configuration).await;
-    let lost = instances(&workspace).await["general-0"].clone();
-    world.ledger().inject(Matcher::node("boot").on(&lost), Injection::Fault(Fault::ServerError), Some(1));
-    let upgraded = configuration.with_cluster(|it| "v1.14.1".clone_into(&mut it.talos_version));
-    workspace.write("main.tf", &upgraded.hcl()).unwrap();
-    nodes.take_availability();
-    workspace.apply().await.unwrap().fails().says(&["Cannot upgrade node `general-0`", &lost, "system log"]);
-    assert_available(&nodes.take_availability(), 1);
-    assert_eq!(versions(&world, &workspace).await["general-1"], "v1.13.9", "the next node was not changed");
+    let instances = instances(&workspace).await;
+    let workers = [instances["general-0"].clone(), instances["general-1"].clone()];
+    // Only the workers need the upgrade, so that little precedes the wait.
+    for id in &workers {
+        nodes.reinstall(id, "v1.13.9");
+    }
+    wait_until_ready(nodes, &workers).await;
+    let lost = workers[0].as_str();
+    let boot = Matcher::node("boot").on(lost);
+    let boots = world.ledger().count(&boot);
+    world.ledger().inject(boot.clone(), Injection::Fault(Fault::ServerError), Some(1));
 
-    nodes.power_cycle(&lost);
+    // Only the timeout of the whole apply ends the wait. If it ends before the reboot, the next apply resumes with more time.
+    let mut seconds = 8;
+    let outcome = loop {
+        let limited = configuration.clone().with_cluster(|it| it.extra = format!("timeouts {{\nupdate = \"{seconds}s\"\n}}"));
+        workspace.write("main.tf", &limited.hcl()).unwrap();
+        let outcome = workspace.apply().await.unwrap().fails();
+        let has_waited = world.ledger().count(&boot) > boots && outcome.report().contains("Cannot upgrade node");
+        if has_waited || seconds >= 64 {
+            break outcome;
+        }
+        seconds *= 2;
+    };
+    outcome.says(&["Cannot upgrade node `general-0`", lost, "system log"]);
+    assert_eq!(world.ledger().count(&boot), boots + 1);
+    assert_eq!(nodes.talos_version(&workers[1]).as_deref(), Some("v1.13.9"), "the next node was not changed");
+
+    nodes.power_cycle(lost);
+    workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into());
     finish(&world, &workspace).await;
