@@ -12,7 +12,8 @@ use crate::fleet::{Applier, Cluster};
 use crate::location::Location;
 use crate::namespace_overrides::NamespaceOverrides;
 use crate::object::{KUSTOMIZE_GROUP, Object, ObjectId};
-use crate::tree::Tree;
+use crate::render::KUSTOMIZATION_FILE_NAMES;
+use crate::tree::{Tree, join};
 use crate::variables;
 use crate::yaml::{self, Node};
 
@@ -46,16 +47,19 @@ impl<'t> Locator<'t> {
         }
         let id = object.id();
         let overrides = self.namespace_overrides(cluster, applier);
-        let mut best: Option<(usize, Location)> = None;
+        let patches = self.patch_files(applier);
+        let mut best: Option<((bool, usize, bool), Location)> = None;
         for file in &applier.files {
             let namespaces = overrides.of(file);
             for document in self.documents(file).iter() {
-                let (score, line) = match match_score(document, &id, &namespaces) {
-                    0 => (generator_score(document, &id), document.line),
+                let (score, (line, has_field)) = match match_score(document, &id, &namespaces) {
+                    0 => (generator_score(document, &id), (document.line, false)),
                     score => (score, line_of(document, path)),
                 };
-                if score > best.as_ref().map_or(0, |(best, _)| *best) {
-                    best = Some((score, Location { file: file.clone(), line }));
+                // A patch names the object too, but only causes the fields that it has.
+                let rank = (has_field || !patches.contains(file), score, has_field);
+                if score > 0 && best.as_ref().is_none_or(|(best, _)| rank > *best) {
+                    best = Some((rank, Location { file: file.clone(), line }));
                 }
             }
         }
@@ -134,6 +138,25 @@ impl<'t> Locator<'t> {
             }
         }
         best.map(|(_, location)| location)
+    }
+
+    /// Returns the files that the `kustomization.yaml` files of a build use as patches.
+    fn patch_files(&self, applier: &Applier) -> BTreeSet<String> {
+        let mut patches = BTreeSet::new();
+        for file in &applier.files {
+            let (folder, name) = file.rsplit_once('/').unwrap_or(("", file));
+            if !KUSTOMIZATION_FILE_NAMES.contains(&name) {
+                continue;
+            }
+            let documents = self.documents(file);
+            let Some(document) = documents.first() else { continue };
+            for field in ["patches", "patchesStrategicMerge"] {
+                let items = document.at(&[field]).map_or(&[] as &[Node], Node::items);
+                let paths = items.iter().filter_map(|item| item.at(&["path"]).unwrap_or(item).text());
+                patches.extend(paths.filter_map(|path| join(folder, path)));
+            }
+        }
+        patches
     }
 
     fn namespace_overrides(&self, cluster: &Cluster, applier: &Applier) -> Rc<NamespaceOverrides> {
@@ -220,8 +243,8 @@ fn generator_score(document: &Node, object: &ObjectId) -> usize {
     if generators.iter().any(generates) { 2 } else { 0 }
 }
 
-/// Returns the line of a path, or of the deepest part of it that exists.
-fn line_of(document: &Node, path: &[PathSegment]) -> usize {
+/// Returns the line of a path, or of the deepest part of it that exists, and whether the document has a field at that path.
+fn line_of(document: &Node, path: &[PathSegment]) -> (usize, bool) {
     let mut node = document;
     let mut line = document.line;
     for segment in path {
@@ -229,10 +252,10 @@ fn line_of(document: &Node, path: &[PathSegment]) -> usize {
             PathSegment::Key(key) => node.entry(key).map(|entry| (entry.line, &entry.value)),
             PathSegment::Index(index) => node.items().get(*index).map(|item| (item.line, item)),
         };
-        let Some((next_line, next)) = next else { break };
+        let Some((next_line, next)) = next else { return (line, false) };
         (line, node) = (next_line, next);
     }
-    line
+    (line, !path.is_empty())
 }
 
 /// Sets the location of each applier that failed to build.

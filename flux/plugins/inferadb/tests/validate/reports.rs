@@ -64,6 +64,28 @@ fn writes_findings_in_each_format() {
 }
 
 #[test]
+fn reports_a_finding_at_a_patch_only_if_it_has_the_field() {
+    let repo = repo();
+    // Files are searched by name: one patch comes before the manifest, and one after it.
+    for file in ["a-patch.yaml", "patch.yaml"] {
+        let patch = |field: &str| {
+            let start = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web, namespace: web}\n";
+            repo.write(&format!("apps/{file}"), &format!("{start}spec:\n  template:\n    spec:\n      {field}\n"));
+        };
+        repo.write("apps/kustomization.yaml", &format!("{KUSTOMIZATION}patches:\n  - path: {file}\n"));
+        patch("terminationGracePeriodSeconds: 5");
+        repo.write("apps/all.yaml", &APPS.replace("priorityClassName: high", "priorityClassName: hihg"));
+        let out = validate(&repo, &[]).out;
+        assert!(out.starts_with("apps/all.yaml:11: priority-class:"), "{out}");
+
+        patch("priorityClassName: hihg");
+        repo.write("apps/all.yaml", &APPS.replace("      priorityClassName: high\n", ""));
+        let out = validate(&repo, &[]).out;
+        assert!(out.starts_with(&format!("apps/{file}:7: priority-class:")), "{out}");
+    }
+}
+
+#[test]
 fn accepts_objects_that_exist_only_in_the_cluster() {
     let repo = repo();
     repo.write("apps/all.yaml", &APPS.replace("name: pulled\n                  key", "name: other\n                  key"));
