@@ -13,6 +13,7 @@ use tokio::sync::oneshot;
 use self::support::{
     ONE_ZONE, PATCH, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy, assert_metadata_is_for_the_host_network,
     autoscaling, cluster, groups, ingress_targets, instances, nodes, policy_with_groups, pool, scaling, sizes,
+    wait_for_more_calls,
 };
 use crate::assertions;
 use crate::import::import_region_and_cluster;
@@ -301,8 +302,13 @@ async fn converts_imports_and_removes_pools() {
     assert_healthy(&world, &second, 4).await;
     assert!(world.inventory().await.of("auto-scaling-group").is_empty());
 
-    // Without groups, it needs no permissions for them.
-    world.aws().set_policy(Some(documented_policy()));
+    // Without groups, it needs no permissions for them. Nor does it need those for policies that others add to the roles of nodes.
+    let mut policy = documented_policy();
+    let optional = ["iam:DetachRolePolicy", "iam:ListAttachedRolePolicies", "iam:ListRolePolicies"];
+    for statement in policy["Statement"].as_array_mut().unwrap() {
+        statement["Action"].as_array_mut().unwrap().retain(|action| !optional.contains(&action.as_str().unwrap()));
+    }
+    world.aws().set_policy(Some(policy));
     second.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
@@ -336,8 +342,16 @@ async fn explains_why_nodes_cannot_be_launched() {
                    service-linked role for EC2 Spot Instances.";
     world.aws().aws().refuse_spot_instances(Some(refusal));
     workspace.apply().await.unwrap().fails().says(&["pool `spot` in `us-east-1a`", "--aws-service-name spot.amazonaws.com"]);
-    world.aws().aws().refuse_spot_instances(None);
-    apply(&workspace, &configuration).await;
+
+    // The apply waits until EC2 knows a new instance profile.
+    let refusal = "Value (nodes) for parameter iamInstanceProfile.name is invalid. Invalid IAM Instance Profile name";
+    world.aws().aws().refuse_spot_instances(Some(refusal));
+    let profile_appears = async {
+        // The sandbox tries a launch every second, and the provider checks at most three times a second.
+        wait_for_more_calls(&world, &workspace, "DescribeScalingActivities", 15).await;
+        world.aws().aws().refuse_spot_instances(None);
+    };
+    tokio::join!(apply(&workspace, &configuration), profile_appears);
     assert_eq!(groups(&world, "spot").await[0]["ServiceLinkedRoleARN"], role);
 
     // A shortage blocks only the changes that need new nodes.
@@ -450,14 +464,26 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool() {
             cluster(&world, &[]).with(|it| it.region_extra = "topology = \"private\"\nsingle_nat_gateway = true".to_owned());
         configuration.with_cluster(|it| {
             it.workers = 0;
-            it.extra =
-                format!("cloud_integration = {integration}\n{restricted}\n{}", pool("spot", &["count = 2", zones, "spot {}"]));
+            let spot = pool("spot", &["count = 2", zones, "spot {}"]);
+            it.extra = format!("cloud_integration = {integration}\ningress = true\n{restricted}\n{spot}");
         })
     };
     let workspace = world.workspace(Kind::OpenTofu, &with("false", ""));
     workspace.apply().await.unwrap().succeeds().warns(&["Interrupted nodes of pool `spot` stay in Kubernetes"]);
     let old = instances(&world, "spot").await;
-    apply(&workspace, &with("true", "")).await;
+
+    // The second node stays in the ingress load balancer until the replacement of the first one is healthy.
+    support::wait_for_healthy_ingress(&world).await;
+    world.aws().aws().hold_new_targets(true);
+    let load_balancer = async {
+        wait_for_more_calls(&world, &workspace, "TerminateInstances", 1).await;
+        // Three checks of both target groups.
+        wait_for_more_calls(&world, &workspace, "DescribeTargetHealth", 6).await;
+        assert_eq!(world.ledger().count(&Matcher::action("DetachInstances")), 1);
+        world.aws().aws().hold_new_targets(false);
+    };
+    let integrated = with("true", "");
+    tokio::join!(apply(&workspace, &integrated), load_balancer);
     assert_healthy(&world, &workspace, 3).await;
     let new = instances(&world, "spot").await;
     assert!(new.is_disjoint(&old));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use acceptance_tests::terraform::Workspace;
 use sandbox::kube_api::PodKind;
-use sandbox::ledger::Call;
+use sandbox::ledger::{Call, Matcher};
 use serde_json::{Value as Json, json};
 
 use crate::assertions;
@@ -37,6 +37,14 @@ pub(super) async fn apply(workspace: &Workspace, configuration: &Configuration) 
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
+}
+
+/// Waits until the sandbox has answered this many more calls of an action.
+pub(super) async fn wait_for_more_calls(world: &World, workspace: &Workspace, action: &str, count: usize) {
+    let matcher = Matcher::action(action);
+    let total = world.ledger().count(&matcher) + count;
+    let calls = world.ledger().wait_answered(&matcher, total, workspace.limit()).await;
+    assert!(calls.is_some(), "fewer than {count} more calls of {action}");
 }
 
 /// Runs Python with the client `scaling`, and `groups(pool)`, which returns the groups of a pool by zone.
@@ -126,6 +134,15 @@ pub(super) async fn ingress_targets(world: &World) -> BTreeSet<String> {
                   all = elb.describe_target_health(TargetGroupArn=arn)['TargetHealthDescriptions']\n\
                   print(json.dumps([t['Target']['Id'] for t in all if t['TargetHealth']['State'] != 'draining']))";
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
+}
+
+/// Waits until all targets of the ingress load balancer are healthy.
+pub(super) async fn wait_for_healthy_ingress(world: &World) {
+    let script = r"elb = boto3.client('elbv2')
+for group in elb.describe_target_groups()['TargetGroups']:
+    if group['Port'] in (30080, 30443):
+        elb.get_waiter('target_in_service').wait(TargetGroupArn=group['TargetGroupArn'], WaiterConfig={'Delay': 1})";
+    world.run_boto3(script).await;
 }
 
 pub(super) fn policy_with_groups() -> Json {
