@@ -135,7 +135,7 @@ pub(crate) async fn delete_with_all_policies(aws: &Aws, name: &str, policy_name:
         match result {
             // The conflict can also be with the policy that was just deleted. That one ends by itself.
             Err(error @ Error::Denied { .. }) => {
-                tracing::warn!(role = name, %error, "cannot remove the other policies of the role")
+                tracing::warn!(role = name, %error, "cannot remove the other policies of the role");
             }
             other => other?,
         }
