@@ -1,47 +1,97 @@
 //! CIDR blocks that a firewall allows, and the number of rules that they need.
 
-use clouds::ProviderType;
-use tf_provider::{Diagnostic, Path, Value, path};
+use std::time::Duration;
 
+use clouds::{CloudRegion, ProviderType};
+use tf_provider::{Diagnostic, Path, PlanContext, Value, path};
+
+use crate::provider_data::ProviderData;
 use crate::values::strings;
 
 /// CIDR block of all IPv4 addresses.
 pub(crate) const ANYWHERE: &str = "0.0.0.0/0";
+/// The plan assumes the default quota if reading that of the account takes longer.
+const QUOTA_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the CIDR blocks in an attribute, or `None` if one is unknown. Null allows all addresses.
 pub(crate) fn allowed_cidrs(attribute: &Value<Vec<Value<String>>>) -> Option<Vec<String>> {
     if attribute.is_null() { Some(vec![ANYWHERE.to_owned()]) } else { strings(attribute) }
 }
 
-/// Returns a warning if the nodes of a cluster need more rules than the cloud allows by default.
-pub(crate) fn node_rules_warning(cloud: ProviderType, talos_api_allowed_cidrs: &(Path, Vec<String>)) -> Option<Diagnostic> {
+/// The rules of a firewall that needs more than the cloud allows by default.
+#[derive(Debug, PartialEq)]
+pub(crate) struct ExcessRules {
+    /// Number of all its rules.
+    pub(crate) count: usize,
+    /// Number of those that are not for CIDR blocks.
+    others: usize,
+    default_quota: usize,
+    quota_name: &'static str,
+    /// The attribute with the most CIDR blocks.
+    attribute: Path,
+}
+
+impl ExcessRules {
+    /// Warns unless the account's quota is high enough. Assumes the default if the cloud region is unknown or does not report the quota.
+    pub(crate) async fn warn(&self, cx: &PlanContext<ProviderData>, cloud_region: Option<&CloudRegion>) {
+        let quota = match cloud_region {
+            Some(cloud_region) => Box::pin(account_quota(&cx.provider, cloud_region)).await,
+            None => None,
+        };
+        if let Some(warning) = self.warning(quota) {
+            cx.warn(warning);
+        }
+    }
+
+    fn warning(&self, account_quota: Option<usize>) -> Option<Diagnostic> {
+        let Self { count, others, default_quota, quota_name, attribute } = self;
+        let (whose, max, outcome) = match account_quota {
+            Some(max) if *count <= max => return None,
+            Some(max) => ("account's", max, "The apply will fail"),
+            None => ("default", *default_quota, "Unless your account has a higher quota, the apply fails"),
+        };
+        let more = if *others == 0 { String::new() } else { format!(", and the cluster itself needs {others}") };
+        Some(
+            Diagnostic::warning(format!("The firewall needs {count} rules, but the {whose} quota is {max}"))
+                .detail(format!(
+                    "Each port needs a rule for each CIDR block{more}. {outcome}. Combine CIDR blocks, or increase the quota \
+                     \"{quota_name}\"."
+                ))
+                .at(attribute.clone()),
+        )
+    }
+}
+
+/// Returns the account's quota of rules, or `None` if it cannot be read. The permission for it is optional.
+async fn account_quota(provider: &ProviderData, cloud_region: &CloudRegion) -> Option<usize> {
+    let connection = provider.connection_if_known(cloud_region).await.ok().flatten()?;
+    match tokio::time::timeout(QUOTA_TIMEOUT, connection.cloud.firewall_rule_quota()).await {
+        Ok(Ok(quota)) => return quota,
+        Ok(Err(error)) => tracing::info!(%error, "cannot read the quota of firewall rules"),
+        Err(_) => tracing::info!("cannot read the quota of firewall rules in time"),
+    }
+    None
+}
+
+/// Returns the rules of a cluster's nodes if they exceed the default quota.
+pub(crate) fn excess_node_rules(cloud: ProviderType, talos_api_allowed_cidrs: &(Path, Vec<String>)) -> Option<ExcessRules> {
     let others = cloud.descriptor().firewall.as_ref()?.node_rules;
-    warning(cloud, std::slice::from_ref(talos_api_allowed_cidrs), 1, others)
+    excess(cloud, std::slice::from_ref(talos_api_allowed_cidrs), 1, others)
 }
 
-/// Returns a warning if a load balancer needs more rules than the cloud allows by default. `ports` is the number of ports that each CIDR
-/// block can reach.
-pub(crate) fn rules_warning(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize) -> Option<Diagnostic> {
-    warning(cloud, lists, ports, 0)
+/// Returns the rules of a load balancer if they exceed the default quota. `ports` is the number of ports that each CIDR block can reach.
+pub(crate) fn excess_rules(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize) -> Option<ExcessRules> {
+    excess(cloud, lists, ports, 0)
 }
 
-fn warning(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize, others: usize) -> Option<Diagnostic> {
+fn excess(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize, others: usize) -> Option<ExcessRules> {
     let limits = cloud.descriptor().firewall.as_ref()?;
-    let rules = others + ports * lists.iter().map(|(_, cidrs)| cidrs.len()).sum::<usize>();
+    let count = others + ports * lists.iter().map(|(_, cidrs)| cidrs.len()).sum::<usize>();
     let (longest, _) = lists.iter().max_by_key(|(_, cidrs)| cidrs.len())?;
-    if rules <= limits.max_rules {
+    if count <= limits.max_rules {
         return None;
     }
-    let (max, quota) = (limits.max_rules, limits.quota);
-    let more = if others == 0 { String::new() } else { format!(", and the cluster itself needs {others}") };
-    Some(
-        Diagnostic::warning(format!("The firewall needs {rules} rules, but the default quota is {max}"))
-            .detail(format!(
-                "Each port needs a rule for each CIDR block{more}. Unless your account has a higher quota, the apply fails. Combine \
-                 CIDR blocks, or increase the quota \"{quota}\"."
-            ))
-            .at(longest.clone()),
-    )
+    Some(ExcessRules { count, others, default_quota: limits.max_rules, quota_name: limits.quota, attribute: longest.clone() })
 }
 
 /// Refuses more nodes than can reach the Kubernetes API. They use its public address, so each needs a rule unless all addresses are
@@ -82,17 +132,20 @@ mod tests {
 
     #[test]
     fn counts_a_rule_for_each_port_and_cidr_block() {
-        let warning = |count, ports| rules_warning(ProviderType::Aws, &[(path!("ingress_allowed_cidrs"), cidrs(count))], ports);
-        assert_eq!(warning(30, 2), None);
-        insta::assert_snapshot!(warning(31, 2).unwrap(), @r#"ingress_allowed_cidrs: The firewall needs 62 rules, but the default quota is 60: Each port needs a rule for each CIDR block. Unless your account has a higher quota, the apply fails. Combine CIDR blocks, or increase the quota "Inbound or outbound rules per security group"."#);
-        assert_eq!(rules_warning(ProviderType::Docker, &[(path!("x"), cidrs(99))], 2), None);
+        let rules = |count, ports| excess_rules(ProviderType::Aws, &[(path!("ingress_allowed_cidrs"), cidrs(count))], ports);
+        assert_eq!(rules(30, 2), None);
+        let too_many = rules(31, 2).unwrap();
+        assert_eq!(too_many.warning(Some(62)), None);
+        assert!(too_many.warning(Some(61)).unwrap().to_string().contains("the account's quota is 61"));
+        insta::assert_snapshot!(too_many.warning(None).unwrap(), @r#"ingress_allowed_cidrs: The firewall needs 62 rules, but the default quota is 60: Each port needs a rule for each CIDR block. Unless your account has a higher quota, the apply fails. Combine CIDR blocks, or increase the quota "Inbound or outbound rules per security group"."#);
+        assert_eq!(excess_rules(ProviderType::Docker, &[(path!("x"), cidrs(99))], 2), None);
     }
 
     #[test]
     fn nodes_have_rules_for_load_balancers_too() {
-        let warning = |count| node_rules_warning(ProviderType::Aws, &(path!("talos_api_allowed_cidrs"), cidrs(count)));
-        assert_eq!(warning(55), None);
-        let text = warning(56).unwrap().to_string();
+        let rules = |count| excess_node_rules(ProviderType::Aws, &(path!("talos_api_allowed_cidrs"), cidrs(count)));
+        assert_eq!(rules(55), None);
+        let text = rules(56).unwrap().warning(None).unwrap().to_string();
         assert!(text.contains("needs 61 rules") && text.contains("CIDR block, and the cluster itself needs 5."), "{text}");
     }
 

@@ -26,6 +26,8 @@ struct Resources {
     networks: BTreeMap<RegionId, Ipv4Net>,
     /// Networks that regions use but do not create.
     existing_networks: BTreeMap<RegionId, Ipv4Net>,
+    /// Free addresses in these networks by zone.
+    free_addresses: BTreeMap<RegionId, BTreeMap<String, usize>>,
     zones: BTreeMap<RegionId, Vec<String>>,
     /// Topology, and whether there are subnets for public load balancers.
     topologies: BTreeMap<RegionId, (Topology, bool)>,
@@ -78,6 +80,16 @@ impl PlannedResources {
     pub(crate) fn network(&self, region: &RegionId) -> Option<Ipv4Net> {
         let resources = self.lock();
         resources.networks.get(region).or_else(|| resources.existing_networks.get(region)).copied()
+    }
+
+    /// Adds the free addresses by zone of a region to create in an existing network.
+    pub(crate) fn add_free_addresses(&self, region: &RegionId, free: BTreeMap<String, usize>) {
+        self.lock().free_addresses.insert(region.clone(), free);
+    }
+
+    /// Returns the free addresses by zone of a region to create. Empty unless it is in an existing network.
+    pub(crate) fn free_addresses(&self, region: &RegionId) -> BTreeMap<String, usize> {
+        self.lock().free_addresses.get(region).cloned().unwrap_or_default()
     }
 
     /// Adds the zones of a region to create.

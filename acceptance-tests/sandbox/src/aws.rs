@@ -249,6 +249,11 @@ impl Aws {
         route53::resolver::resolve(&self.cloud, name).await
     }
 
+    /// Sets the rules per security group that Service Quotas reports. EC2 still enforces the default.
+    pub fn report_rule_quota(&self, quota: usize) {
+        self.cloud.state().rule_quota = Some(quota);
+    }
+
     /// Limits the pending and running instances of an account in a region. `None` removes the limit.
     pub fn set_instance_quota(&self, quota: Option<usize>) {
         self.cloud.state().instance_quota = quota;

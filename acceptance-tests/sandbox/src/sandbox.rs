@@ -193,6 +193,11 @@ impl Sandbox {
         self.aws.set_impaired(instance_id, since);
     }
 
+    /// Sets the rules per security group that Service Quotas reports. EC2 still enforces the default.
+    pub fn report_rule_quota(&self, quota: usize) {
+        self.aws.report_rule_quota(quota);
+    }
+
     /// Limits the pending and running instances per region. `None` removes the limit.
     pub fn set_instance_quota(&self, quota: Option<usize>) {
         self.aws.set_instance_quota(quota);

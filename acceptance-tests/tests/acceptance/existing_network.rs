@@ -216,6 +216,18 @@ async fn the_plan_checks_an_existing_network() {
     workspace.plan().await.unwrap().fails().says(&[&format!("Subnet `{a}` is in zone `us-east-1a`")]);
     world.assert_unchanged_since(before);
 
+    // The subnet has 11 free addresses, and gets every second worker.
+    let small_subnet = format!(
+        r#"print(boto3.client("ec2").create_subnet(VpcId="{}", CidrBlock="{}", AvailabilityZone="us-east-1b")["Subnet"]["SubnetId"])"#,
+        network.id,
+        world.cidr().replace(".0.0/16", ".18.0/28")
+    );
+    let small = Network { id: network.id.clone(), subnets: [a.clone(), world.run_boto3(&small_subnet).await] };
+    workspace.write("main.tf", &cluster(&small).with_cluster(|it| it.workers = 24).hcl()).unwrap();
+    let plan = workspace.plan().await.unwrap().has_changes();
+    assert_eq!(plan.warnings().len(), 1, "{}", plan.report());
+    plan.warns(&["exceed the free addresses in `us-east-1b`", "need up to 12, and the subnet has 11"]);
+
     let without_route = format!(
         r#"
 ec2 = boto3.client("ec2")

@@ -110,7 +110,13 @@ async fn plans_count_firewall_rules() {
     let configuration = Configuration::region(world.cidr())
         .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")));
     let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    workspace.plan().await.unwrap().has_changes().warns(&["needs 62 rules", "account's quota is 60"]);
+    world.aws().report_rule_quota(62);
+    let plan = workspace.plan().await.unwrap().has_changes();
+    assert!(plan.warnings().is_empty(), "{}", plan.report());
+    let denial = world.aws().deny("servicequotas", "GetServiceQuota");
     workspace.plan().await.unwrap().has_changes().warns(&["needs 62 rules", "default quota is 60"]);
+    world.ledger().withdraw(denial);
 
     let restricted = Configuration::cluster(world.cidr()).with_cluster(|it| {
         it.workers = 240;

@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use async_trait::async_trait;
 use ipnet::Ipv4Net;
 
-use crate::{ApplyContext, Error, OwnershipId, Result, Scope};
+use crate::{AnchorResource, ApplyContext, Error, OwnershipId, Result, Scope};
 
 /// Manages regions.
 #[async_trait]
@@ -22,6 +22,17 @@ pub trait RegionApi: Send + Sync {
     async fn check_network(&self, network: &ExistingNetwork, topology: Topology) -> Result<NetworkCheck> {
         let _ = topology;
         Err(existing_network_unsupported(&network.id))
+    }
+
+    /// Returns the free addresses of the subnets for machines by zone. Empty unless the region is in an existing network.
+    async fn free_subnet_addresses(&self, region: &AnchorResource) -> Result<BTreeMap<String, usize>> {
+        let _ = region;
+        Ok(BTreeMap::new())
+    }
+
+    /// Returns the account's quota of rules for one firewall. `None` if the cloud does not report it.
+    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
+        Ok(None)
     }
 
     /// Returns how many more addresses for NAT gateways the account can allocate. `None` on clouds without them.
@@ -125,6 +136,8 @@ pub(crate) fn existing_network_unsupported(id: &str) -> Error {
 pub struct NetworkCheck {
     /// CIDR block of the network, if it exists.
     pub cidr: Option<Ipv4Net>,
+    /// Free addresses of the subnets for machines by zone.
+    pub free_addresses: BTreeMap<String, usize>,
     /// What prevents a region from using it.
     pub problems: Vec<NetworkProblem>,
 }

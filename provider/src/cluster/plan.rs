@@ -1,13 +1,15 @@
 //! Plans of `inferadb_cluster`.
 //!
-//! `config`, `talos_upgrade`, `kubernetes_upgrade`, `firewall` and `ingress_targets` have the checks that need only the configuration and
-//! the state, `cloud`, `machine_types`, `quota` and `volumes` those that read the cloud or the cluster, and `machine_configs` those of the generated
-//! configs. `nodes` plans the changes to each node, `extensions` the schematic, `public_endpoint` the kind of the API load balancer,
+//! `config`, `talos_upgrade`, `kubernetes_upgrade` and `ingress_targets` have the checks that need only the configuration and
+//! the state, `addresses`, `cloud`, `firewall`, `machine_types`, `quota` and `volumes` those that read the cloud or the cluster, and
+//! `machine_configs` those of the generated configs.
+//! `nodes` plans the changes to each node, `extensions` the schematic, `public_endpoint` the kind of the API load balancer,
 //! `integration` the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`.
 //! `groups` has the checks and warnings for spot and autoscaling pools.
 //! Checks pass while a value that they need is unknown.
 //! Terraform repeats them when it is known.
 
+mod addresses;
 mod cloud;
 mod config;
 mod credentials;
@@ -33,6 +35,7 @@ use std::collections::BTreeMap;
 use clouds::ResourceKind;
 use tf_provider::{Diagnostics, PlanContext, Value};
 
+use self::addresses::warn_about_addresses;
 use self::cloud::{check_ingress, check_new_cluster};
 pub(super) use self::config::validate;
 use self::config::{check_capabilities, check_overlap, check_tags, check_update};
@@ -110,7 +113,7 @@ pub(super) async fn create(
         }
         let is_private = plan_public_endpoint(cx, &region_id, config, plan, &mut errors).await?;
         if let Some(planned) = &planned {
-            check_firewall(cx, cloud, None, plan, planned, is_private, &mut errors);
+            check_firewall(cx, &region_id.cloud_region, None, plan, planned, is_private, &mut errors).await;
             check_ingress_targets(cx, cloud, None, plan, &with_groups(None, plan, planned));
         }
         check_groups(cx, None, plan, is_private, &mut errors).await?;
@@ -130,6 +133,7 @@ pub(super) async fn create(
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
             if let Some(planned) = &planned {
                 warn_about_quota(cx, connection.cloud.as_ref(), None, plan, planned).await;
+                warn_about_addresses(cx, connection.cloud.as_ref(), &region_id, None, plan, planned).await;
             }
             etcd_snapshots::check_store(connection.cloud.as_ref(), None, plan, &mut errors).await?;
             etcd_snapshots::plan_restore(connection.cloud.as_ref(), plan, &mut errors).await;
@@ -197,7 +201,7 @@ pub(super) async fn update(
         plan.nodes = Value::unknown();
         return errors.into_result();
     };
-    check_firewall(cx, cloud, Some(prior), plan, &planned, has_private_nodes(prior), &mut errors);
+    check_firewall(cx, &region_id.cloud_region, Some(prior), plan, &planned, has_private_nodes(prior), &mut errors).await;
     check_ingress_targets(cx, cloud, Some(prior), plan, &with_groups(None, plan, &planned));
     check_groups(cx, Some(prior), plan, has_private_nodes(prior), &mut errors).await?;
     let unhealthy = nodes_to_replace(plan, &planned, &instances(prior), &observations.unhealthy);
@@ -211,6 +215,7 @@ pub(super) async fn update(
     if let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await? {
         check_machine_types(cx, &connection, &region_id, Some(prior), plan, &planned, &mut errors).await?;
         warn_about_quota(cx, connection.cloud.as_ref(), Some(prior), plan, &planned).await;
+        warn_about_addresses(cx, connection.cloud.as_ref(), &region_id, Some(prior), plan, &planned).await;
         if !prior.has_integration() {
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
         }

@@ -33,6 +33,9 @@ pub(super) async fn create(
     for warning in config::warnings(None, plan) {
         cx.warn(warning);
     }
+    if let Some(rules) = config::excess_rules(None, plan) {
+        rules.warn(cx, cloud_region(config).ok().flatten().as_ref()).await;
+    }
     if config.topology.is_null() {
         plan.topology = Topology::Public.as_str().into();
     }
@@ -111,6 +114,9 @@ pub(super) async fn update(
         topology::plan_update(cx, prior, plan)?;
     }
     plan_provider_region(cx, prior, config, plan)?;
+    if let Some(rules) = config::excess_rules(Some(prior), plan) {
+        rules.warn(cx, cloud_region(plan).ok().flatten().as_ref()).await;
+    }
     plan_zones(cx, prior, config, plan);
     if let Some(attribute) = replacement_with_same_id(prior, config) {
         cloud::check_unused(cx, prior, attribute).await?;

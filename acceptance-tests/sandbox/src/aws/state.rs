@@ -85,6 +85,8 @@ pub(crate) struct State {
     /// Whether new targets of load balancers stay `initial`.
     pub(crate) holds_new_targets: bool,
     pub(crate) instance_quota: Option<usize>,
+    /// Rules per security group that Service Quotas reports. `None` for the default.
+    pub(crate) rule_quota: Option<usize>,
     /// Since when instances fail their status check, by ID.
     pub(crate) impaired: BTreeMap<String, time::OffsetDateTime>,
     /// Number of modifications by volume ID.

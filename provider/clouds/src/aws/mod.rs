@@ -114,6 +114,14 @@ impl RegionApi for Aws {
         region::check(self, network, topology, CACHED).await
     }
 
+    async fn free_subnet_addresses(&self, region: &AnchorResource) -> Result<BTreeMap<String, usize>> {
+        region::free_subnet_addresses(self, region, CACHED).await
+    }
+
+    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
+        cluster::quota::of_rules(self).await
+    }
+
     async fn free_nat_addresses(&self) -> Result<Option<usize>> {
         region::free_addresses(self).await
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clouds::ProviderType;
+use clouds::CloudRegion;
 use tf_provider::{Diagnostics, PlanContext, path};
 
 use crate::cluster::desired::DesiredNode;
@@ -11,19 +11,20 @@ use crate::firewall::{self, allowed_cidrs};
 use crate::provider_data::ProviderData;
 
 /// Refuses too many nodes for a restricted Kubernetes API, unless they are in a private region. Warns if changed CIDR blocks need too many rules.
-pub(super) fn check_firewall(
+pub(super) async fn check_firewall(
     cx: &PlanContext<ProviderData>,
-    cloud: ProviderType,
+    cloud_region: &CloudRegion,
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
     planned: &BTreeMap<String, DesiredNode>,
     is_private: bool,
     errors: &mut Diagnostics,
 ) {
+    let cloud = cloud_region.provider_type;
     let lists = (allowed_cidrs(&plan.kubernetes_api_allowed_cidrs), allowed_cidrs(&plan.talos_api_allowed_cidrs));
     let (Some(kubernetes), Some(talos)) = lists else { return };
-    let existing = prior.and_then(|prior| prior.nodes.known()).into_iter().flat_map(BTreeMap::keys);
-    let deleted = existing.filter(|name| !planned.contains_key(*name)).count();
+    let existing = prior.and_then(|prior| prior.nodes.known());
+    let deleted = existing.map_or(0, |nodes| nodes.keys().filter(|name| !planned.contains_key(*name)).count());
     if !is_private && let Err(error) = firewall::check_nodes(cloud, &kubernetes, planned.len(), deleted) {
         errors.push(error);
     }
@@ -35,8 +36,9 @@ pub(super) fn check_firewall(
     if is_unchanged {
         return;
     }
-    let warning = firewall::rules_warning(cloud, &lists, 1).or_else(|| firewall::node_rules_warning(cloud, &lists[1]));
-    if let Some(warning) = warning {
-        cx.warn(warning);
+    let firewalls = [firewall::excess_node_rules(cloud, &lists[1]), firewall::excess_rules(cloud, &lists, 1)];
+    let largest = firewalls.into_iter().flatten().max_by_key(|rules| rules.count);
+    if let Some(rules) = largest {
+        rules.warn(cx, Some(cloud_region)).await;
     }
 }

@@ -99,6 +99,7 @@ pub(super) async fn plan_existing_network(
         cx.provider.planned.add_existing_network(id, cidr_block);
         plan.cidr_block = cidr_block.to_string().into();
     }
+    cx.provider.planned.add_free_addresses(id, check.free_addresses);
     let errors = check.problems.into_iter().map(|problem| {
         let attribute = match &problem.zone {
             Some(zone) if problem.in_public_subnet => path!("network", "public_subnet_ids", [zone]),

@@ -6,7 +6,7 @@ use clouds::{CloudRegion, ProviderType, Topology};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
 use crate::capabilities;
-use crate::firewall::{self, ANYWHERE};
+use crate::firewall::{self, ANYWHERE, ExcessRules};
 use crate::region::model::RegionModel;
 use crate::region::state::{existing_network, public_ingress, topology};
 use crate::values::strings;
@@ -131,17 +131,16 @@ fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
 pub(super) fn warnings(prior: Option<&RegionModel>, plan: &RegionModel) -> Vec<Diagnostic> {
     let new_cidrs = prior.is_none_or(|prior| prior.ingress_allowed_cidrs != plan.ingress_allowed_cidrs);
     let new_health_check = new_cidrs || prior.is_none_or(|prior| prior.dns != plan.dns || prior.tags_all != plan.tags_all);
-    let mut warnings = if new_health_check { health_check_warnings(plan) } else { Vec::new() };
-    if new_cidrs {
-        warnings.extend(firewall_warning(plan));
-    }
-    warnings
+    if new_health_check { health_check_warnings(plan) } else { Vec::new() }
 }
 
-/// Warns if the ingress load balancer needs too many firewall rules.
-fn firewall_warning(plan: &RegionModel) -> Option<Diagnostic> {
+/// Returns the firewall rules of the ingress load balancer if the plan sets or changes them, and they exceed the default quota.
+pub(super) fn excess_rules(prior: Option<&RegionModel>, plan: &RegionModel) -> Option<ExcessRules> {
+    if prior.is_some_and(|prior| prior.ingress_allowed_cidrs == plan.ingress_allowed_cidrs) {
+        return None;
+    }
     let cidrs = strings(&plan.ingress_allowed_cidrs)?;
-    firewall::rules_warning(cloud(plan)?, &[(path!("ingress_allowed_cidrs"), cidrs)], INGRESS_PORTS)
+    firewall::excess_rules(cloud(plan)?, &[(path!("ingress_allowed_cidrs"), cidrs)], INGRESS_PORTS)
 }
 
 /// Warns about limits of the DNS health check.
@@ -233,8 +232,8 @@ mod tests {
             ..region("nyc1", Value::Null)
         };
         let plan = with_cidrs(31);
-        assert_eq!(warnings(Some(&with_cidrs(30)), &plan).len(), 1);
+        assert_eq!(excess_rules(Some(&with_cidrs(30)), &plan).unwrap().count, 62);
         let other_tags = RegionModel { tags_all: Value::Known(BTreeMap::new()), ..plan.clone() };
-        assert_eq!(warnings(Some(&other_tags), &plan), []);
+        assert_eq!(excess_rules(Some(&other_tags), &plan), None);
     }
 }

@@ -1,4 +1,5 @@
-//! The quotas on the virtual CPUs of instances (EC2 user guide, "On-Demand Instance quotas" and "Spot Instance quotas").
+//! The quotas on the virtual CPUs of instances (EC2 user guide, "On-Demand Instance quotas" and "Spot Instance quotas"), and on the
+//! rules of a security group (VPC user guide, "Amazon VPC quotas").
 
 use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType};
 
@@ -20,9 +21,7 @@ fn is_standard(machine_type: &str) -> bool {
 
 /// Returns the quota for standard instance types, and `None` for others.
 pub(crate) async fn of_machine_type(aws: &Aws, name: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
-    // The default endpoint would report on another EC2 than a custom one.
-    let is_elsewhere = aws.settings().endpoint("ec2").is_some() && aws.settings().endpoint("servicequotas").is_none();
-    if is_elsewhere || !is_standard(name) {
+    if !is_standard(name) {
         return Ok(None);
     }
     let shared = aws.clone();
@@ -40,14 +39,30 @@ async fn read(aws: &Aws, pricing: Pricing) -> Result<Option<VcpuQuota>> {
             ("All Standard (A, C, D, H, I, M, R, T, Z) Spot Instance Requests", "L-34B43A08", Some(InstanceLifecycleType::Spot))
         }
     };
+    let Some(limit) = value(aws, "ec2", code, name).await? else { return Ok(None) };
+    Ok(Some(VcpuQuota { name, limit, used: used(aws, lifecycle).await? }))
+}
+
+/// Returns the quota of inbound rules for a security group.
+pub(crate) async fn of_rules(aws: &Aws) -> Result<Option<usize>> {
+    let limit = value(aws, "vpc", "L-0EA8095F", "Inbound or outbound rules per security group").await?;
+    Ok(limit.map(|limit| limit as usize))
+}
+
+/// Returns the account's value of a quota.
+async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Option<u32>> {
+    // The default endpoint would report on another EC2 than a custom one.
+    if aws.settings().endpoint("ec2").is_some() && aws.settings().endpoint("servicequotas").is_none() {
+        return Ok(None);
+    }
     let client = &aws.clients().service_quotas;
     let response = aws
         .call(Api::ServiceQuotas, "servicequotas:GetServiceQuota", format!("quota `{name}`"))
-        .send(|| client.get_service_quota().service_code("ec2").quota_code(code).send())
+        .send(|| client.get_service_quota().service_code(service).quota_code(code).send())
         .await?;
     let Some(limit) = response.quota.and_then(|quota| quota.value) else { return Ok(None) };
     #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a whole number, and the cast saturates")]
-    Ok(Some(VcpuQuota { name, limit: limit as u32, used: used(aws, lifecycle).await? }))
+    Ok(Some(limit as u32))
 }
 
 /// Counts the virtual CPUs of all instances in the account with this lifecycle, whoever has created them. On-Demand Instances have none.

@@ -1,6 +1,7 @@
 //! Regions in an existing VPC. The security group of the ingress load balancer is the anchor, because its name is unique in the VPC.
 //! Nothing that existed before is changed.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use aws_sdk_ec2::types::{RouteState, RouteTable, Subnet as Ec2Subnet};
@@ -108,7 +109,7 @@ pub(crate) async fn check(aws: &Aws, network: &ExistingNetwork, topology: Topolo
             summary: format!("Network `{}` does not exist", network.id),
             detail: format!("The account has no VPC with this ID in `{}`. Use the ID of an existing VPC.", aws.region()),
         };
-        return Ok(NetworkCheck { cidr: None, problems: vec![problem] });
+        return Ok(NetworkCheck { cidr: None, free_addresses: BTreeMap::new(), problems: vec![problem] });
     };
     let (subnets, tables, dns) =
         tokio::try_join!(aws.all_subnets(max_age), aws.all_route_tables(max_age), vpc::dns_attributes(aws, &network.id, false))?;
@@ -133,7 +134,33 @@ pub(crate) async fn check(aws: &Aws, network: &ExistingNetwork, topology: Topolo
             }
         }
     }
-    Ok(NetworkCheck { cidr: existing.cidr_block().and_then(|cidr| cidr.parse().ok()), problems })
+    let ids: Vec<&str> = network.subnet_ids.values().map(String::as_str).collect();
+    let cidr = existing.cidr_block().and_then(|cidr| cidr.parse().ok());
+    Ok(NetworkCheck { cidr, free_addresses: free_by_zone(&subnets, &ids), problems })
+}
+
+/// Returns the free addresses of a region's subnets for nodes by zone. Empty unless it is in an existing VPC.
+pub(crate) async fn free_subnet_addresses(
+    aws: &Aws,
+    anchor: &AnchorResource,
+    max_age: Duration,
+) -> Result<BTreeMap<String, usize>> {
+    if !anchors::is_in_existing_vpc(anchor) {
+        return Ok(BTreeMap::new());
+    }
+    let subnets = aws.all_subnets(max_age).await?;
+    Ok(free_by_zone(&subnets, &subnet_ids(&anchor.tags, tags::SUBNETS)))
+}
+
+fn free_by_zone(subnets: &[Ec2Subnet], ids: &[&str]) -> BTreeMap<String, usize> {
+    subnets
+        .iter()
+        .filter(|subnet| subnet.subnet_id().is_some_and(|id| ids.contains(&id)))
+        .filter_map(|subnet| {
+            let free = usize::try_from(subnet.available_ip_address_count()?).ok()?;
+            Some((subnet.availability_zone()?.to_owned(), free))
+        })
+        .collect()
 }
 
 /// Returns summary and detail of the first problem of a subnet. `topology` says whether its machines and load balancers have public addresses.
@@ -207,8 +234,6 @@ fn default_route(table: &RouteTable) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use aws_sdk_ec2::types::{Route, RouteTableAssociation};
 
     use super::*;

@@ -25,7 +25,12 @@ pub(crate) use self::ingress::PORTS as INGRESS_PORTS;
 use self::ingress::{PORTS, balancer_name, target_group_names};
 use self::state::describe;
 pub(crate) use self::{
-    existing::check, hosted_zone::hosted_zone, nat::free_addresses, network::zones, state::read, vpc::cidr_blocks,
+    existing::{check, free_subnet_addresses},
+    hosted_zone::hosted_zone,
+    nat::free_addresses,
+    network::zones,
+    state::read,
+    vpc::cidr_blocks,
 };
 use super::call::{DELETE_TIMEOUT, Poll};
 use super::client::Aws;
