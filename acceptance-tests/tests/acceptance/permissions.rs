@@ -12,8 +12,8 @@ pub(crate) use self::policies::{
     BACKUPS, IMAGES, INTEGRATION, NETWORKS, POOLS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy, policy_for,
 };
 use self::policies::{BASE, DNS, PRIVATE};
+use crate::assertions::cluster;
 use crate::cloud_controller::create_objects_of_controllers;
-use crate::cloud_integration::cluster;
 use crate::configuration::Configuration;
 use crate::import::import_region_and_cluster;
 use crate::world::World;
