@@ -54,12 +54,6 @@ pub enum Error {
     /// The Python environment cannot be created.
     #[error(transparent)]
     Python(#[from] crate::python::Error),
-    /// moto cannot be started.
-    #[error("cannot start moto: {0}")]
-    Moto(#[source] std::io::Error),
-    /// moto ended, or did not print its port in time.
-    #[error("moto did not start: its error is above")]
-    MotoSilent,
     /// The proxy cannot be set up.
     #[error("cannot start the AWS API: {0}")]
     Setup(#[from] std::io::Error),

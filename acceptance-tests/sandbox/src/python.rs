@@ -1,5 +1,8 @@
 //! The Python environment of the sandbox, in `.build/venv`.
 
+pub(crate) mod fork_server;
+mod scripts;
+
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -7,12 +10,13 @@ use std::time::{Duration, Instant};
 
 use tokio::process::Command;
 
+pub use self::scripts::run_script;
 use crate::hash::hex;
 
-/// Timeout for each command that creates the environment, and for another process that creates it.
-const LIMIT: Duration = Duration::from_mins(10);
+/// Timeout for each command and script, and for another process that creates the environment.
+pub(crate) const LIMIT: Duration = Duration::from_mins(10);
 
-/// Error of creating the Python environment.
+/// Error of creating or using the Python environment.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file or folder in `.build` cannot be read or written.
@@ -43,10 +47,21 @@ pub enum Error {
     /// Another process is still creating the environment.
     #[error("another process is still creating the Python environment after {} s: stop it and try again", LIMIT.as_secs())]
     Busy,
+    /// One of the sandbox's Python programs does not start or respond.
+    #[error("`{program}` does not respond: {source}")]
+    Program {
+        /// Its file name.
+        program: &'static str,
+        /// The cause.
+        source: std::io::Error,
+    },
+    /// A script raised an exception, with this traceback.
+    #[error("{0}")]
+    Script(String),
 }
 
-/// Returns the folder with `requirements.txt` and `serve.py`.
-pub(crate) fn folder() -> PathBuf {
+/// Returns the folder with `requirements.txt` and the Python programs.
+fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("moto")
 }
 

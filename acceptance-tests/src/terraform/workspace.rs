@@ -135,6 +135,9 @@ impl Workspace {
             .env("TF_IN_AUTOMATION", "1")
             .env("TF_INPUT", "0")
             .env("CHECKPOINT_DISABLE", "1")
+            // Commands are short: collect garbage only if memory gets scarce.
+            .env("GOGC", "off")
+            .env("GOMEMLIMIT", "512MiB")
             .env("AWS_EC2_METADATA_DISABLED", "true")
             .envs(self.environment.iter().map(|(name, value)| (name, value)));
         let name = program.file_name().unwrap_or_default().to_string_lossy();
@@ -181,14 +184,24 @@ impl Workspace {
         self.json(&["show", "-json"]).await
     }
 
-    /// Returns the attributes of a resource in the state, or `Null` if it does not exist.
+    /// Returns the attributes of a resource of the root module in the state, or `Null` if it does not exist.
+    ///
+    /// Reads the state file, because `show` would start the provider.
     pub async fn attributes(&self, address: &str) -> Result<Json> {
-        let state = self.show_state().await?;
-        let resources = state["values"]["root_module"]["resources"].as_array().cloned().unwrap_or_default();
-        Ok(resources
-            .into_iter()
-            .find(|resource| resource["address"] == address)
-            .map_or(Json::Null, |mut resource| resource["values"].take()))
+        let text = match tokio::fs::read_to_string(self.path().join("terraform.tfstate")).await {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Json::Null),
+            text => text.map_err(Error::io("read the state"))?,
+        };
+        let Ok(state) = serde_json::from_str::<Json>(&text) else {
+            return Err(Error::NoJson { command: "terraform.tfstate".to_owned(), text });
+        };
+        let (mode, address) = address.strip_prefix("data.").map_or(("managed", address), |address| ("data", address));
+        let (kind, name) = address.split_once('.').unwrap_or_default();
+        let mut resources = state["resources"].as_array().into_iter().flatten();
+        let resource =
+            resources.find(|it| it["module"].is_null() && it["mode"] == mode && it["type"] == kind && it["name"] == name);
+        let mut instances = resource.and_then(|resource| resource["instances"].as_array()).into_iter().flatten();
+        Ok(instances.find(|instance| instance["deposed"].is_null()).map_or(Json::Null, |instance| instance["attributes"].clone()))
     }
 
     /// Returns the value of an output as text.

@@ -1,7 +1,6 @@
 //! Assertions about clusters. They do not use the code of the provider.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Stdio;
 
 use acceptance_tests::terraform::Workspace;
 use sandbox::cli_config;
@@ -194,10 +193,7 @@ pub(crate) async fn delete_kubernetes_object(workspace: &Workspace, path: &str) 
 
 /// Runs a Python script with boto3, and returns its output.
 pub(crate) async fn python(script: &str, env: Vec<(String, String)>) -> Vec<u8> {
-    let python = sandbox::python::interpreter().await.unwrap();
-    let output = tokio::process::Command::new(python).args(["-c", script]).envs(env).stdin(Stdio::null()).output().await.unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    output.stdout
+    sandbox::python::run_script(script, &env).await.unwrap_or_else(|error| panic!("{error}")).into_bytes()
 }
 
 /// Asserts that Talos' own library accepts the configs of all nodes without warnings. Skipped if there is no library.

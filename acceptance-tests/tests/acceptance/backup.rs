@@ -165,11 +165,7 @@ async fn warns_about_a_short_retention() {
 
 /// Writes an object to the bucket through the S3 API.
 async fn put_object(world: &World, bucket: &str) {
-    let python = sandbox::python::interpreter().await.unwrap();
-    let script = "import boto3, sys\nboto3.client('s3').put_object(Bucket=sys.argv[1], Key='backup', Body=b'x')";
-    let mut put = tokio::process::Command::new(python);
-    let output = put.args(["-c", script, bucket]).envs(world.aws().env()).output().await.unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    world.run_boto3(&format!("boto3.client('s3').put_object(Bucket='{bucket}', Key='backup', Body=b'x')")).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

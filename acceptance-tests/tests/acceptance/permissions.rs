@@ -79,6 +79,8 @@ iam.put_role_policy(RoleName=other, PolicyName="ssm", PolicyDocument=json.dumps(
 iam.put_role_permissions_boundary(RoleName=other, PermissionsBoundary=policy)
 "#;
 
+const ZONES: &str = "zones = [\"us-east-1a\", \"us-east-1b\"]";
+
 async fn apply(workspace: &Workspace, configuration: &Configuration) {
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
@@ -112,9 +114,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     let workspace = world.workspace(Kind::Terraform, &public("old", true, "gp2"));
     allow_only(&world, &[NETWORKS]);
     workspace.apply().await.unwrap().succeeds();
-    world.aws().set_policy(None);
     change_worker(&world, &workspace, CHANGE_INGRESS).await;
-    allow_only(&world, &[NETWORKS]);
     apply(&workspace, &public("new", false, "gp3")).await;
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
@@ -122,16 +122,14 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     assert_calls_equal(&world, BASE);
 
     let private = |single: bool, path: &str| {
-        let network = format!("topology = \"private\"\nzones = [\"us-east-1a\", \"us-east-1b\"]\nsingle_nat_gateway = {single}");
+        let network = format!("topology = \"private\"\npublic_ingress = true\n{ZONES}\nsingle_nat_gateway = {single}");
         let dns = format!("dns {{\nzone = \"inferadb.com\"\nfailover = \"PRIMARY\"\nhealth_check {{\npath = \"{path}\"\n}}\n}}");
         Configuration::region(world.cidr()).with(|it| it.region_extra = format!("{network}\n{dns}"))
     };
     let workspace = world.workspace(Kind::OpenTofu, &private(false, "/old"));
     allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
     workspace.apply().await.unwrap().succeeds();
-    world.aws().set_policy(None);
     world.run_boto3(&[CHANGE_ENDPOINT, CHANGE_ASSOCIATIONS].concat()).await;
-    allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
     apply(&workspace, &private(true, "/new")).await;
     assert_eq!(world.run_boto3(COUNT_ASSOCIATIONS).await, "[1, 1, 2]");
     workspace.destroy().await.unwrap().succeeds();
@@ -139,7 +137,6 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
         assert_calls_equal(&world, policy);
     }
 
-    world.aws().set_policy(None);
     world.run_boto3("boto3.client('s3').delete_bucket(Bucket='unrelated')").await;
     world.assert_empty().await;
 }

@@ -9,11 +9,14 @@ use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
 use sandbox::{Object, Sandbox, SandboxConfig};
 
+use crate::assertions;
 use crate::configuration::Configuration;
 use crate::docker::Engine;
 
 /// Label of containers with their address in the region's network.
 const ADDRESS: &str = "inferadb.com/address";
+/// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's CAs takes a debug build 0.1 s each time.
+const TRUSTED_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/acceptance/unused-ca.crt");
 /// Timeout of Terraform commands with real nodes, which pull images.
 const REAL_NODES: Duration = Duration::from_mins(30);
 
@@ -128,6 +131,9 @@ impl World {
             Stage::Docker(engine) => engine.env(),
         };
         let mut workspace = Workspace::new(tool(kind), Install::Override, env).unwrap();
+        if matches!(self.stage, Stage::Aws(_)) {
+            workspace.set("SSL_CERT_FILE", TRUSTED_CA);
+        }
         if self.nodes().is_none() {
             workspace.allow(REAL_NODES);
         }
@@ -137,12 +143,8 @@ impl World {
 
     /// Runs a Python script with boto3, for out-of-band changes. Returns its output.
     pub(crate) async fn run_boto3(&self, script: &str) -> String {
-        let python = sandbox::python::interpreter().await.unwrap();
-        let mut command = tokio::process::Command::new(python);
-        command.arg("-c").arg(format!("import json, time\nimport boto3\n{script}")).envs(self.aws().env());
-        let output = command.kill_on_drop(true).output().await.unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
+        let output = assertions::python(&format!("import json, time\nimport boto3\n{script}"), self.aws().env()).await;
+        String::from_utf8_lossy(&output).trim().to_owned()
     }
 
     pub(crate) async fn inventory(&self) -> Inventory {

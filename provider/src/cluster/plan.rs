@@ -148,8 +148,7 @@ pub(super) async fn create(
             .into(),
     };
     if let (Some(planned), Some(input)) = (&planned, ConfigInput::new(plan)) {
-        // The secrets are only for this check. The apply generates others.
-        let secrets = secrets::generate().await?;
+        let secrets = secrets::placeholder()?;
         Box::pin(check_configs(cx, plan, &input.with_secrets(&secrets), planned, &mut errors)).await?;
     }
     errors.into_result()?;

@@ -16,6 +16,11 @@ pub(super) async fn generate() -> Result<SecretsBundle, Diagnostics> {
     }
 }
 
+/// Returns secrets with which a plan can check configs.
+pub(super) fn placeholder() -> Result<SecretsBundle, Diagnostics> {
+    SecretsBundle::placeholder().map_err(|error| generation_error(&error.to_string()))
+}
+
 fn generation_error(problem: &str) -> Diagnostics {
     Diagnostic::error("Cannot generate the cluster's secrets").detail(format!("{problem}. No node was created.")).into()
 }

@@ -166,6 +166,11 @@ pub(crate) fn generate_service_account_key() -> Result<Zeroizing<String>, PkiErr
     Ok(pem_encode(RSA_KEY, inner))
 }
 
+/// Returns random bytes in the format of [`generate_service_account_key`], with the length of its longest keys.
+pub(crate) fn placeholder_service_account_key() -> Result<Zeroizing<String>, PkiError> {
+    Ok(pem_encode(RSA_KEY, &random::<2351>()?))
+}
+
 /// Checks that the private key belongs to the certificate.
 pub(crate) fn check_pair(pair: &CertificateAndKey, what: &'static str) -> Result<(), PkiError> {
     let (label, der) = pem_decode(&pair.crt, what)?;

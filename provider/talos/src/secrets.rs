@@ -98,6 +98,16 @@ impl SecretsBundle {
     ///
     /// Blocks for up to several seconds to generate the RSA key.
     pub fn generate() -> Result<Self, SecretsError> {
+        Self::with_service_account_key(pki::generate_service_account_key()?)
+    }
+
+    /// Generates secrets within milliseconds, to check configs and their size. No cluster can use them: instead of the RSA key, they have
+    /// random bytes of the same length.
+    pub fn placeholder() -> Result<Self, SecretsError> {
+        Self::with_service_account_key(pki::placeholder_service_account_key()?)
+    }
+
+    fn with_service_account_key(service_account_key: Zeroizing<String>) -> Result<Self, SecretsError> {
         let now = OffsetDateTime::now_utc();
         Ok(Self {
             cluster_id: URL_SAFE.encode(pki::random::<32>()?),
@@ -109,7 +119,7 @@ impl SecretsBundle {
             kubernetes: pki::generate_ca(KeyKind::EcdsaP256, Some("kubernetes"), now)?,
             // Talos gives this CA an empty subject.
             aggregator: pki::generate_ca(KeyKind::EcdsaP256, None, now)?,
-            service_account_key: pki::generate_service_account_key()?,
+            service_account_key,
             os: pki::generate_ca(KeyKind::Ed25519, Some("talos"), now)?,
         })
     }

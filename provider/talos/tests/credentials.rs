@@ -96,6 +96,14 @@ fn kubeconfig_has_a_valid_client_certificate() {
     assert!(certificate.contains("Digital Signature, Key Encipherment"));
 }
 
+/// A plan must not accept user data that is too large with the real key.
+#[test]
+fn the_placeholder_key_is_as_long_as_a_real_one() {
+    let length = |bundle: &SecretsBundle| bundle.secret_strings().iter().find(|text| text.contains("BEGIN RSA")).unwrap().len();
+    let (placeholder, real) = (length(&SecretsBundle::placeholder().unwrap()), length(&BUNDLE));
+    assert!((real..real + 20).contains(&placeholder), "{placeholder}, {real}");
+}
+
 #[test]
 fn service_account_key_is_rsa_4096() {
     let key = BUNDLE.secret_strings().into_iter().find(|text| text.starts_with("-----BEGIN RSA PRIVATE KEY-----")).unwrap();

@@ -1,70 +1,34 @@
 //! moto's servers: forks of one child process, which end with this process.
 
-use std::net::{Ipv4Addr, Shutdown, SocketAddr};
-use std::os::fd::OwnedFd;
-use std::process::Stdio;
+mod cache;
+
+use std::net::{Shutdown, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderValue, Method, StatusCode, header};
 use http_body_util::{BodyExt, Full};
 use hyper_util::rt::TokioIo;
-use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
 use tokio::net::TcpStream;
-use tokio::process::Command;
-use tokio::sync::OnceCell;
 
+use self::cache::Cache;
 use super::Error;
 use super::parameters::Parameters;
 use super::request::Request;
 use super::response::{AwsError, Response};
 use super::xml::Element;
+use crate::python::LIMIT;
+use crate::python::fork_server::{ForkServer, read_address};
 
 /// The child process: loading moto takes seconds, so all sandboxes of this process share it.
-static PARENT: OnceCell<Parent> = OnceCell::const_new();
-
-/// A process that forks a server for each connection.
-struct Parent {
-    address: SocketAddr,
-    /// The process ends when this is closed, even if this process is killed.
-    _lifeline: OwnedFd,
-}
-
-impl Parent {
-    async fn start() -> Result<Self, Error> {
-        let python = crate::python::interpreter().await?;
-        let mut child = Command::new(python)
-            .arg(crate::python::folder().join("serve.py"))
-            .env("PYTHONDONTWRITEBYTECODE", "1")
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::inherit())
-            .process_group(0)
-            .spawn()
-            .map_err(Error::Moto)?;
-        let lifeline = child.stdin.take().ok_or(Error::MotoSilent)?;
-        let address = read_address(child.stdout.take().ok_or(Error::MotoSilent)?).await?;
-        Ok(Self { address, _lifeline: lifeline.into_owned_fd().map_err(Error::Moto)? })
-    }
-}
-
-/// Reads the port on which a process listens.
-async fn read_address(output: impl AsyncRead + Unpin) -> Result<SocketAddr, Error> {
-    let mut line = String::new();
-    let mut reader = BufReader::new(output);
-    tokio::time::timeout(Duration::from_mins(10), reader.read_line(&mut line))
-        .await
-        .map_err(|_| Error::MotoSilent)?
-        .map_err(Error::Moto)?;
-    let port: u16 = line.trim().parse().map_err(|_| Error::MotoSilent)?;
-    Ok((Ipv4Addr::LOCALHOST, port).into())
-}
+static SERVER: ForkServer = ForkServer::new("serve.py");
 
 /// A running server.
 pub(crate) struct Moto {
     address: SocketAddr,
     /// The server ends when this is closed.
     lifeline: std::net::TcpStream,
+    cache: Cache,
 }
 
 /// Account and region for a call of the sandbox itself.
@@ -81,10 +45,10 @@ pub(crate) const IAM_VERSION: &str = "2010-05-08";
 impl Moto {
     /// Starts a server, and waits until it listens.
     pub(crate) async fn start() -> Result<Self, Error> {
-        let parent = PARENT.get_or_try_init(Parent::start).await?;
-        let mut lifeline = TcpStream::connect(parent.address).await.map_err(Error::Moto)?;
-        let address = read_address(&mut lifeline).await?;
-        Ok(Self { address, lifeline: lifeline.into_std().map_err(Error::Moto)? })
+        let mut lifeline = SERVER.connect().await?;
+        let address = read_address(&mut lifeline, LIMIT).await.map_err(|source| SERVER.error(source))?;
+        let lifeline = lifeline.into_std().map_err(|source| SERVER.error(source))?;
+        Ok(Self { address, lifeline, cache: Cache::default() })
     }
 
     /// Stops the server.
@@ -166,8 +130,12 @@ impl Moto {
         let request = builder
             .header(header::HOST, self.address.to_string())
             .header("x-moto-account-id", account)
-            .body(Full::new(body))
+            .body(body)
             .map_err(|error| unavailable(&error))?;
+        self.cache.respond(request, |request| self.exchange(request.map(Full::new))).await
+    }
+
+    async fn exchange(&self, request: http::Request<Full<Bytes>>) -> Result<Response, AwsError> {
         let stream = TcpStream::connect(self.address).await.map_err(|error| unavailable(&error))?;
         let (mut sender, connection) =
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|error| unavailable(&error))?;

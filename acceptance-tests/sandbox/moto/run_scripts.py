@@ -1,12 +1,15 @@
-"""Runs test cases, each in a fork of this process, which has loaded boto3 and the models of AWS' services.
+"""Runs scripts, each in a fork of this process, which has loaded boto3 and the models of AWS' services.
 
-Prints its port. A client connects and sends one line of JSON: `module`, `function` and `env`. The answer is `ok` or a traceback.
+Prints its port on loopback. A client connects and sends one line of JSON with `script` and `env`. The answer is JSON: `Ok` with the output,
+or `Err` with the traceback. This process ends when its standard input closes.
 """
 
-import importlib
+import contextlib
+import gc
+import io
 import json
 import os
-import pathlib
+import select
 import socketserver
 import sys
 import traceback
@@ -15,7 +18,6 @@ import boto3
 import botocore.session
 
 SERVICES = ["autoscaling", "ec2", "elb", "elbv2", "iam", "route53", "s3", "sts"]
-TEST_PROCESS = os.getppid()
 
 
 def load_models():
@@ -26,18 +28,20 @@ def load_models():
     return session.get_component("data_loader")
 
 
-class Case(socketserver.StreamRequestHandler):
+class Script(socketserver.StreamRequestHandler):
     def handle(self):
         try:
-            case = json.loads(self.rfile.readline())
-            os.environ.update(case["env"])
+            request = json.loads(self.rfile.readline())
+            os.environ.update(request["env"])
             session = botocore.session.Session()
             session.register_component("data_loader", self.server.models)
             boto3.setup_default_session(botocore_session=session)
-            getattr(importlib.import_module(case["module"]), case["function"])()
-            self.wfile.write(b"ok")
+            with contextlib.redirect_stdout(io.StringIO()) as output:
+                exec(request["script"], {"__name__": "__main__"})
+            result = {"Ok": output.getvalue()}
         except BaseException:
-            self.wfile.write(traceback.format_exc().encode())
+            result = {"Err": traceback.format_exc()}
+        self.wfile.write(json.dumps(result).encode())
 
 
 class Server(socketserver.ForkingMixIn, socketserver.TCPServer):
@@ -45,13 +49,13 @@ class Server(socketserver.ForkingMixIn, socketserver.TCPServer):
 
     def service_actions(self):
         super().service_actions()
-        if os.getppid() != TEST_PROCESS:
-            sys.exit()
+        if select.select([sys.stdin], [], [], 0)[0]:
+            os._exit(0)
 
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-with Server(("127.0.0.1", 0), Case) as server:
+with Server(("127.0.0.1", 0), Script) as server:
     server.models = load_models()
+    # Garbage collection in forks would copy the memory that they share.
+    gc.freeze()
     print(server.server_address[1], flush=True)
     server.serve_forever()
