@@ -368,6 +368,8 @@ fn reports_rules_as_not_evaluated_if_no_thread_starts() {
         .args(["-c", "ulimit -S -v 240000 && exec \"$@\"", "sh", env!("CARGO_BIN_EXE_flux-inferadb")])
         .args(["validate", "--clusters=clusters", "--output=json", CRDS])
         .current_dir(repo.path())
+        // Otherwise, glibc reserves 64 MB for each thread, and the small threads cannot always start either.
+        .env("MALLOC_ARENA_MAX", "1")
         .env("KUSTOMIZE", &kustomize)
         .env("FLUX_INFERADB_CACHE", repo.cache())
         .output()
