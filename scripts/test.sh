@@ -15,6 +15,8 @@ fi
 # clippy's compiler also builds, so one pass does both.
 RUSTC_WORKSPACE_WRAPPER=${RUSTC_WORKSPACE_WRAPPER:-$(scripts/clippy-driver.sh)} || exit 1
 export RUSTC_WORKSPACE_WRAPPER
+# A first build is faster without the data for incremental builds.
+export CARGO_INCREMENTAL=${CARGO_INCREMENTAL:-0}
 
 logs=.build/test
 rm -rf "$logs" && mkdir -p "$logs"
@@ -84,18 +86,20 @@ printf '\n── Go tools\n'
 wait $tools && code=0 || code=$?
 cat "$logs/tools.out"
 [ "$code" -eq 0 ] || { echo 'Go tools' >>"$failed_steps" && summary; }
-# The unit tests do not keep all cores busy either, because many wait for other processes. The output of the steps beside them follows.
+# Tests do not keep all cores busy either, because they wait for other processes. The output of the steps beside them follows theirs.
 (
+  step 'AWS tests' make test-aws
   step 'provider documentation' make docs-check
   step 'clippy' clippy
   step 'other linters' make lint-terraform lint-shell lint-words lint-dependencies
   step 'flux tree' make flux
-  step 'AWS tests' make test-aws
-  step 'Docker tests' make test-docker
-) >"$logs/beside.out" 2>&1 &
-beside=$!
+) >"$logs/linters.out" 2>&1 &
+step 'Docker tests' make test-docker >"$logs/docker.out" 2>&1 &
 step 'unit tests' make unit
-wait $beside
-cat "$logs/beside.out"
-step 'acceptance tests' make acceptance
+wait
+cat "$logs/linters.out" "$logs/docker.out"
+step 'Terraform tree' make acceptance-tree >"$logs/tree.out" 2>&1 &
+step 'acceptance tests' make acceptance-provider
+wait
+cat "$logs/tree.out"
 summary
