@@ -34,7 +34,7 @@ async fn reads_outcomes(kind: Kind) {
     assert_eq!(plan.planned().get("terraform_data.thing").map(String::as_str), Some("create"));
     workspace.apply_plan().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!(workspace.attributes("terraform_data.thing").await.unwrap()["input"], 1);
+    assert_eq!(workspace.attributes("terraform_data.thing").await.unwrap()["input"]["value"], 1);
 
     workspace.write("terraform.tfvars", "wanted = 0\n").unwrap();
     workspace.plan().await.unwrap().fails().says(&["wanted must be positive"]);

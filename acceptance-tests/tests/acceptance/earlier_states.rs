@@ -53,9 +53,12 @@ async fn reads_states_of_earlier_versions() {
     let state: Json = serde_json::from_str(STATE).unwrap();
     let resources = state["resources"].as_array().unwrap();
     assert_eq!(resources.len(), 3);
+    // `show` decodes the state with the provider's current schema.
+    let shown = workspace.show_state().await.unwrap();
+    let shown = shown["values"]["root_module"]["resources"].as_array().unwrap();
     for resource in resources {
         let address = format!("{}.{}", resource["type"].as_str().unwrap(), resource["name"].as_str().unwrap());
-        let attributes = workspace.attributes(&address).await.unwrap();
+        let attributes = &shown.iter().find(|it| it["address"] == address).unwrap()["values"];
         for (name, value) in resource["instances"][0]["attributes"].as_object().unwrap() {
             assert!(is_kept(value, &attributes[name]), "`{name}` of `{address}` is {} instead of {value}", attributes[name]);
         }
