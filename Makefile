@@ -60,7 +60,7 @@ export KUBECTL_CLI        := $(CURDIR)/$(KUBECTL)
 export ETCD_CLI           := $(CURDIR)/$(ETCD)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
-.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance acceptance-provider acceptance-tree flux flux-full flux-full-tests plugin-release docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
+.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests plugin-release docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
 
 help: ## List these commands
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
@@ -112,7 +112,7 @@ lint-dependencies:
 	  else echo "skipped: cargo-deny: it is not installed (cargo install --locked cargo-deny)"; fi
 
 unit: tools ## Run the unit tests (TEST=name selects some)
-	cargo test --locked --workspace --no-fail-fast -- --test-threads=4 $(TEST)
+	cargo test --locked --workspace --no-fail-fast $(TEST)
 
 test-aws: ## Run the AWS tests of the crate `clouds` in the sandbox (TEST=name selects some)
 	@scripts/need.sh rust python
@@ -128,17 +128,10 @@ test-kubernetes: $(ETCD) $(KUBE_APISERVER) ## Run the drain tests against a real
 	@scripts/need.sh rust
 	REAL_API_SERVER=1 cargo test --locked --workspace --test drain -- $(TEST)
 
-acceptance: acceptance-provider acceptance-tree ## Run the acceptance tests with Terraform and OpenTofu (TEST=name selects some)
-
-# The tests often wait for nodes, so more of them run at once than there are cores.
-acceptance-provider: tools
+acceptance: tools ## Run the acceptance tests with Terraform and OpenTofu (TEST=name selects some)
 	$(CARGO_BUILD) --bins
 	@echo "Tests under \`kills\` stop Terraform or the provider at every call and take minutes each."
-	scripts/with-docker.sh --or-without cargo test --locked --workspace --test acceptance -- --test-threads=5 $(TEST)
-
-acceptance-tree: tools
-	$(CARGO_BUILD) --bins
-	cargo test --locked --workspace --test terraform_tree -- --test-threads=2 $(TEST)
+	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=6 $(TEST)
 
 flux: $(KUSTOMIZE) ## Build and validate all clusters in flux/
 	@scripts/need.sh rust

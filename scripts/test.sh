@@ -86,20 +86,18 @@ printf '\n── Go tools\n'
 wait $tools && code=0 || code=$?
 cat "$logs/tools.out"
 [ "$code" -eq 0 ] || { echo 'Go tools' >>"$failed_steps" && summary; }
-# Tests do not keep all cores busy either, because they wait for other processes. The output of the steps beside them follows theirs.
+# The unit tests do not keep all cores busy either, because many wait for other processes. The output of the steps beside them follows.
 (
-  step 'AWS tests' make test-aws
   step 'provider documentation' make docs-check
   step 'clippy' clippy
   step 'other linters' make lint-terraform lint-shell lint-words lint-dependencies
   step 'flux tree' make flux
-) >"$logs/linters.out" 2>&1 &
-step 'Docker tests' make test-docker >"$logs/docker.out" 2>&1 &
+  step 'AWS tests' make test-aws
+  step 'Docker tests' make test-docker
+) >"$logs/beside.out" 2>&1 &
+beside=$!
 step 'unit tests' make unit
-wait
-cat "$logs/linters.out" "$logs/docker.out"
-step 'Terraform tree' make acceptance-tree >"$logs/tree.out" 2>&1 &
-step 'acceptance tests' make acceptance-provider
-wait
-cat "$logs/tree.out"
+wait $beside
+cat "$logs/beside.out"
+step 'acceptance tests' make acceptance
 summary
