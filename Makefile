@@ -27,6 +27,9 @@ TFLINT := $(BUILD)/bin/tflint
 VALE := $(BUILD)/bin/vale
 CILIUM := $(BUILD)/cilium.yaml
 
+# The Helm charts that Go modules contain, as NAME-VERSION.
+CHARTS := $(BUILD)/charts
+
 # The S3 server of backup stores in the Docker tests.
 VERSITYGW := $(BUILD)/bin/versitygw
 
@@ -58,6 +61,7 @@ export HELM_CLI           := $(CURDIR)/$(HELM)
 export KUBE_APISERVER_CLI := $(CURDIR)/$(KUBE_APISERVER)
 export KUBECTL_CLI        := $(CURDIR)/$(KUBECTL)
 export ETCD_CLI           := $(CURDIR)/$(ETCD)
+export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
 .PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests plugin-release docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
@@ -269,9 +273,14 @@ $(ETCD): acceptance-tests/tools/kubernetes/go.mod acceptance-tests/tools/kuberne
 	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ go.etcd.io/etcd/server/v3
 	@touch $@
 
-$(CILIUM): $(HELM) scripts/cilium-patch.sh $(wildcard acceptance-tests/tools/cilium/*) talos/cilium-values.yaml versions.yaml
+$(CILIUM): $(HELM) scripts/cilium-patch.sh $(wildcard acceptance-tests/tools/charts/*) talos/cilium-values.yaml versions.yaml
 	@scripts/cilium-patch.sh $(HELM) > $@.new
 	@mv $@.new $@
+
+$(CHARTS): scripts/charts.sh $(wildcard acceptance-tests/tools/charts/*)
+	@scripts/need.sh go
+	@scripts/charts.sh $@.new
+	@rm -rf $@ && mv $@.new $@
 
 need-quickstart:
 	@scripts/need.sh rust python terraform-or-tofu

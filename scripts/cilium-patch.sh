@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # The chart is part of Cilium's Go module, so Go verifies it against go.sum.
-module=$(cd acceptance-tests/tools/cilium && go mod download -json github.com/cilium/cilium | sed -n 's/^.*"Dir": "\(.*\)".*$/\1/p')
+module=$(cd acceptance-tests/tools/charts && go mod download -json github.com/cilium/cilium | sed -n 's/^.*"Dir": "\(.*\)".*$/\1/p')
 chart=$module/install/kubernetes/cilium
 
 cat <<EOT

@@ -74,6 +74,6 @@ fn configuration_uses_the_preferred_versions() {
     let talconfig = read("talos/talconfig.yaml");
     assert!(talconfig.contains(&format!("talosVersion: {talos}\n")));
     assert!(talconfig.contains(&format!("kubernetesVersion: v{kubernetes}\n")));
-    assert!(read("acceptance-tests/tools/cilium/go.mod").contains(&format!("require github.com/cilium/cilium {cilium}\n")));
+    assert!(read("acceptance-tests/tools/charts/go.mod").contains(&format!("\tgithub.com/cilium/cilium {cilium}\n")));
     assert!(read("talos/patches/common/cilium.yaml").starts_with(&format!("# Cilium {} ", cilium.trim_start_matches('v'))));
 }

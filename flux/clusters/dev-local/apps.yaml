@@ -1,4 +1,4 @@
-# InferaDB and its namespaces.
+# InferaDB's services.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -8,8 +8,10 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
   path: ./flux/apps/ENVIRONMENT
+  components:
+    - ../roles/DATABASE_ROLE
   dependsOn:
-    - name: configs
+    - name: database
   interval: 1h
   retryInterval: 1m
   timeout: 10m

@@ -12,7 +12,7 @@ metadata:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "dev-local"
-  CLUSTER_ROLE: "primary"
+  DATABASE_ROLE: "active"
   ENVIRONMENT: "dev"
   REGION: "local"
   PROVIDER_TYPE: "docker"

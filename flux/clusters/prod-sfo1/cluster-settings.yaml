@@ -12,7 +12,7 @@ metadata:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "prod-sfo1"
-  CLUSTER_ROLE: "secondary"
+  DATABASE_ROLE: "standby"
   ENVIRONMENT: "production"
   REGION: "sfo1"
   PROVIDER_TYPE: "aws"

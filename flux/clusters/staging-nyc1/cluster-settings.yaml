@@ -12,7 +12,7 @@ metadata:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
   CLUSTER_NAME: "staging-nyc1"
-  CLUSTER_ROLE: "primary"
+  DATABASE_ROLE: "active"
   ENVIRONMENT: "staging"
   REGION: "nyc1"
   PROVIDER_TYPE: "aws"

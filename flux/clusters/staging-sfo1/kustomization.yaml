@@ -6,6 +6,7 @@ resources:
   - flux-system/flux-instance.yaml
   - sources.yaml
   - infrastructure.yaml
+  - database.yaml
   - apps.yaml
 # kustomize replaces these values, not Flux: Flux substitutes from the ConfigMap in the cluster, so a commit that adds a setting and
 # uses it here could never be applied.
@@ -14,7 +15,7 @@ replacements:
       kind: ConfigMap
       name: cluster-settings
       fieldPath: data.ENVIRONMENT
-    targets: # flux/infrastructure/ENVIRONMENT/…, flux/apps/ENVIRONMENT
+    targets: # flux/infrastructure/ENVIRONMENT/…, flux/database/ENVIRONMENT, flux/apps/ENVIRONMENT
       - select:
           group: kustomize.toolkit.fluxcd.io
           kind: Kustomization
@@ -25,6 +26,20 @@ replacements:
         options:
           delimiter: /
           index: 3
+  - source:
+      kind: ConfigMap
+      name: cluster-settings
+      fieldPath: data.DATABASE_ROLE
+    targets: # ../roles/DATABASE_ROLE
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: database|apps
+        fieldPaths:
+          - spec.components.0
+        options:
+          delimiter: /
+          index: 2
   - source:
       kind: FluxInstance
       name: flux

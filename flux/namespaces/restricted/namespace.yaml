@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: pod-identity-webhook
+  name: placeholder # kustomize replaces it by `namespace`
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # deleting it would delete its content
   labels:

@@ -2,7 +2,6 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: default-deny
-  namespace: kubelet-serving-cert-approver
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # the namespace stays too
 spec:
@@ -15,7 +14,6 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: allow-dns
-  namespace: kubelet-serving-cert-approver
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # the namespace stays too
 spec:
@@ -34,23 +32,4 @@ spec:
         - port: 53
           protocol: UDP
         - port: 53
-          protocol: TCP
----
-# The addresses of the API server change, so only ports are restricted.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: allow-api-server
-  namespace: kubelet-serving-cert-approver
-  annotations:
-    kustomize.toolkit.fluxcd.io/prune: disabled # the namespace stays too
-spec:
-  podSelector: {}
-  policyTypes:
-    - Egress
-  egress:
-    - ports:
-        - port: 443
-          protocol: TCP
-        - port: 6443
           protocol: TCP

@@ -1,0 +1,5 @@
+# Lets all pods of a namespace connect to the API server.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - network-policy.yaml
