@@ -21,6 +21,7 @@ os.environ["MOTO_EC2_LOAD_DEFAULT_AMIS"] = "false"
 os.environ.pop("MOTO_ACCOUNT_ID", None)
 
 from moto.core import responses
+from moto.iam.responses import IamResponse
 from moto.moto_api._internal import mock_random
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, MotoRequestHandler, create_backend_app
 from werkzeug.serving import make_server
@@ -29,6 +30,23 @@ from werkzeug.test import Client
 # moto computes these again at each call, which takes a third of its time.
 responses.method_names_from_class = functools.cache(responses.method_names_from_class)
 DomainDispatcherApplication.get_backend_for_host = functools.cache(DomainDispatcherApplication.get_backend_for_host)
+
+
+def change_audiences(add):
+    """Returns an action that moto lacks. Both are idempotent (IAM API reference, `AddClientIDToOpenIDConnectProvider`)."""
+
+    def action(call):
+        provider = call.backend.get_open_id_connect_provider(call._get_param("OpenIDConnectProviderArn"))
+        audience = call._get_param("ClientID")
+        others = [other for other in provider.client_id_list if other != audience]
+        provider.client_id_list = [*others, audience] if add else others
+        return responses.EmptyResult()
+
+    return action
+
+
+IamResponse.add_client_id_to_open_id_connect_provider = change_audiences(add=True)
+IamResponse.remove_client_id_from_open_id_connect_provider = change_audiences(add=False)
 
 #: A call to each service that the sandbox uses.
 CALLS = {

@@ -64,7 +64,7 @@ print(sorted(len(table["Associations"]) for table in tables if table.get("Tags")
 "#;
 
 /// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy, an inline policy and a permissions
-/// boundary.
+/// boundary. Removes the audience of the OIDC provider.
 const CHANGE_ROLES: &str = r#"
 ec2, iam = boto3.client("ec2"), boto3.client("iam")
 found = ec2.describe_iam_instance_profile_associations(Filters=[{"Name": "instance-id", "Values": ["WORKER"]}])
@@ -77,6 +77,14 @@ policy = iam.create_policy(PolicyName="ssm", PolicyDocument=json.dumps(document)
 iam.attach_role_policy(RoleName=other, PolicyArn=policy)
 iam.put_role_policy(RoleName=other, PolicyName="ssm", PolicyDocument=json.dumps(document))
 iam.put_role_permissions_boundary(RoleName=other, PermissionsBoundary=policy)
+[provider] = iam.list_open_id_connect_providers()["OpenIDConnectProviderList"]
+iam.remove_client_id_from_open_id_connect_provider(OpenIDConnectProviderArn=provider["Arn"], ClientID="sts.amazonaws.com")
+"#;
+
+const PRINT_AUDIENCES: &str = r#"
+iam = boto3.client("iam")
+[provider] = iam.list_open_id_connect_providers()["OpenIDConnectProviderList"]
+print(*iam.get_open_id_connect_provider(OpenIDConnectProviderArn=provider["Arn"])["ClientIDList"])
 "#;
 
 const ZONES: &str = "zones = [\"us-east-1a\", \"us-east-1b\"]";
@@ -118,6 +126,9 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     apply(&workspace, &public("new", false, "gp3")).await;
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
+    // The provider then looks for network interfaces that block the deletion.
+    let fault = Fault::Refuse { code: "DependencyViolation".to_owned(), message: "The vpc has dependencies.".to_owned() };
+    world.ledger().inject(Matcher::cloud("ec2", "DeleteVpc"), Injection::Fault(fault), Some(1));
     imported.destroy().await.unwrap().succeeds();
     assert_calls_equal(&world, BASE);
 
@@ -158,10 +169,10 @@ async fn the_policy_for_the_cloud_integration_equals_the_calls() {
     apply(&workspace, &without).await;
 
     apply(&workspace, &with("tags = { old = \"1\" }")).await;
-    world.aws().set_policy(None);
     change_worker(&world, &workspace, CHANGE_ROLES).await;
-    allow_only(&world, &[NETWORKS, INTEGRATION]);
+    assert_eq!(world.run_boto3(PRINT_AUDIENCES).await, "");
     apply(&workspace, &with("tags = { new = \"1\" }")).await;
+    assert_eq!(world.run_boto3(PRINT_AUDIENCES).await, "sts.amazonaws.com");
     apply(&workspace, &with("permissions_boundary = \"arn:aws:iam::123456789012:policy/boundary\"")).await;
 
     world.aws().set_policy(None);

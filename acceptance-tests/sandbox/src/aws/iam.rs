@@ -39,6 +39,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "ListRoles",
     "PutRolePermissionsBoundary",
     "PutRolePolicy",
+    "RemoveClientIDFromOpenIDConnectProvider",
     "RemoveRoleFromInstanceProfile",
     "TagInstanceProfile",
     "TagOpenIDConnectProvider",

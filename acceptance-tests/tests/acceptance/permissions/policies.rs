@@ -20,15 +20,11 @@ pub(crate) const POOLS: &str = "Spot and autoscaling pools";
 
 /// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied ones, such as `iam:PassRole` for a
 /// new instance, are there: the sandbox records all permissions that a call needs.
-const NOT_RECORDED: [&str; 4] = [
+const NOT_RECORDED: [&str; 2] = [
     // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this permission and the next are needed.
     "FirstGroupOfTheAccount iam:CreateServiceLinkedRole",
     // Only with `autoscaling_role_arn`.
     "OwnServiceLinkedRole iam:PassRole",
-    // Only after the deletion of a network was blocked for five minutes, to name what blocks it.
-    "Networks ec2:DescribeNetworkInterfaces",
-    // Only if somebody has removed the audience of an OIDC provider. moto cannot change audiences.
-    "RolesForPods iam:AddClientIDToOpenIDConnectProvider",
 ];
 
 fn statements(heading: &str) -> Vec<Json> {

@@ -156,6 +156,7 @@ async fn update_tags(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource) -> R
 pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId) -> Result<()> {
     let mut poll = Poll::new(DELETE_TIMEOUT, Duration::from_secs(10));
     let started = Instant::now();
+    let mut logged_cause: Option<String> = None;
     loop {
         let Some(anchor) = anchors::owned(aws, ResourceKind::Region, id, ownership_id).await? else { return Ok(()) };
         check_no_clusters(aws, &anchor).await?;
@@ -167,11 +168,15 @@ pub(crate) async fn delete(aws: &Aws, id: &str, ownership_id: &OwnershipId) -> R
             }
         }
         let in_time = poll.pause().await;
-        if !in_existing_vpc
-            && started.elapsed() > UNMANAGED_TIMEOUT
-            && let Some(objects) = interfaces::unmanaged(aws, id).await?
-        {
-            return Err(Error::NotEmpty { object: format!("network `{id}`"), message: objects });
+        if !in_existing_vpc && let Some(cause) = interfaces::unmanaged(aws, id).await? {
+            if started.elapsed() > UNMANAGED_TIMEOUT {
+                return Err(Error::NotEmpty { object: format!("network `{id}`"), message: cause });
+            }
+            // The user can remove them while the provider waits.
+            if logged_cause.as_ref() != Some(&cause) {
+                tracing::warn!(network = id, cause, "the network cannot be deleted yet");
+                logged_cause = Some(cause);
+            }
         }
         if !in_time {
             return Err(Error::Timeout {
