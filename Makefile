@@ -25,6 +25,7 @@ TFPLUGINDOCS := $(BUILD)/bin/tfplugindocs
 TERRAFORM_DOCS := $(BUILD)/bin/terraform-docs
 TFLINT := $(BUILD)/bin/tflint
 VALE := $(BUILD)/bin/vale
+ACTIONLINT := $(BUILD)/bin/actionlint
 CILIUM := $(BUILD)/cilium.yaml
 
 # The Helm charts that Go modules contain, as NAME-VERSION.
@@ -43,6 +44,9 @@ TIME_PROVIDER := $(BUILD)/bin/terraform-provider-time
 # Always select the whole workspace: a smaller selection has other features and rebuilds AWS' SDK. `--bin` limits what is built.
 CARGO_BUILD := cargo build --locked --workspace
 PROVIDER := --bin terraform-provider-inferadb
+
+# Options of `flux inferadb` that also render the charts of Go modules.
+RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '$(CHARTS)/{{.Chart}}-{{.Version}}'
 
 # Tests that `cargo test` skips because they need Terraform, a sandbox or an API server.
 ON_DEMAND := --test server_side --test acceptance --test terraform_tree --test dev_environment --test interrupted_applies --test docker_lifecycle --test aws_lifecycle
@@ -64,7 +68,7 @@ export ETCD_CLI           := $(CURDIR)/$(ETCD)
 export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
-.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests plugin-release docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
+.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests flux-diff release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
 
 help: ## List these commands
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
@@ -93,7 +97,7 @@ build: ## Build all programs and tests
 	$(CARGO_BUILD) --all-targets
 	$(CARGO_BUILD) $(ON_DEMAND)
 
-lint: lint-rust lint-terraform lint-shell lint-words lint-dependencies ## Run clippy, tflint, shellcheck, Vale and cargo-deny
+lint: lint-rust lint-terraform lint-shell lint-workflows lint-words lint-dependencies ## Run clippy, tflint, shellcheck, actionlint, Vale and cargo-deny
 
 lint-rust:
 	@echo "clippy cannot reuse an earlier build: the first run checks all dependencies and takes a few minutes."
@@ -106,6 +110,9 @@ lint-terraform: $(TFLINT)
 lint-shell:
 	@if command -v shellcheck >/dev/null; then shellcheck -x scripts/*.sh flux/components/*/*.sh acceptance-tests/engine/*.sh acceptance-tests/tests/flux_tree/fake/* .ci/run; \
 	  else echo "skipped: shellcheck: it is not installed (Debian and Ubuntu: apt-get install shellcheck)"; fi
+
+lint-workflows: $(ACTIONLINT)
+	@$(ACTIONLINT)
 
 # The terms are in .vale/InferaDB.
 lint-words: $(VALE)
@@ -142,6 +149,11 @@ flux: $(KUSTOMIZE) ## Build and validate all clusters in flux/
 	$(CARGO_BUILD) --bin flux-inferadb
 	target/debug/flux-inferadb validate --kustomize $(KUSTOMIZE_CLI) --vars flux/bootstrap.yaml --waived
 
+flux-diff: $(KUSTOMIZE) $(HELM) $(CHARTS) ## Show what changed in each cluster since main (BASE=revision, OUTPUT=markdown)
+	@scripts/need.sh rust
+	@$(CARGO_BUILD) --quiet --bin flux-inferadb
+	@target/debug/flux-inferadb diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
+
 flux-full: ## Validate flux/ against a temporary Kubernetes API server
 	@scripts/flux-full.sh
 
@@ -163,14 +175,21 @@ bench-run: $(KUSTOMIZE) $(KUBECTL) $(FLATE) $(TIME_PROVIDER) $(MACHINERY)
 	INFERADB_PROVIDER=$(CURDIR)/target/release/terraform-provider-inferadb cargo bench --locked --workspace --bench upgrade
 	FLATE_CLI=$(CURDIR)/$(FLATE) cargo bench --locked --workspace --bench fleet
 
-plugin-release: ## Package the Flux plugin for this platform into .build/release
-	@scripts/need.sh rust
-	cargo build --locked --release -p flux-inferadb
-	@rm -rf $(BUILD)/release
-	@case $$(uname -s) in Darwin) os=darwin ;; *) os=linux ;; esac; \
-	  case $$(uname -m) in arm64 | aarch64) arch=arm64 ;; *) arch=amd64 ;; esac; \
-	  version=$$(sed -n 's/^version = "\(.*\)"$$/\1/p' Cargo.toml | head -n 1); \
-	  scripts/release-plugin.sh "v$$version" $(BUILD)/release "$${os}_$$arch=target/release/flux-inferadb"
+release: ## Build and package the provider and the Flux plugin for this platform into .build/release
+	@rm -rf $(BUILD)/programs
+	@scripts/release.sh build
+	@scripts/release.sh package
+
+sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cdx.json
+	@scripts/need.sh trivy
+	@mkdir -p $(BUILD)
+	trivy filesystem --quiet --format cyclonedx --output $(BUILD)/sbom.cdx.json Cargo.lock
+
+scan: $(KUSTOMIZE) $(HELM) $(CHARTS) ## Scan the repository and the images in flux/ for vulnerabilities
+	@scripts/need.sh rust trivy
+	$(CARGO_BUILD) --bin flux-inferadb
+	target/debug/flux-inferadb build $(RENDER) > $(BUILD)/objects.yaml
+	scripts/scan.sh $(BUILD)/objects.yaml
 
 docs: $(TFPLUGINDOCS) ## Generate the provider's pages in docs/
 	@scripts/need.sh rust terraform
@@ -201,7 +220,7 @@ cloud-schemas: ## Update the hashicorp/aws schemas that the module tests use
 mirror: ## Build the provider into a local mirror for `terraform init`
 	@scripts/mirror.sh
 
-tools: $(TOFU) $(MACHINERY) $(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(VALE) $(KUSTOMIZE) $(FLUX_ORACLE) $(CRD_ORACLE) $(HELM) $(CILIUM) ## Build the Go programs that the tests use
+tools: $(TOFU) $(MACHINERY) $(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(VALE) $(ACTIONLINT) $(KUSTOMIZE) $(FLUX_ORACLE) $(CRD_ORACLE) $(HELM) $(CILIUM) ## Build the Go programs that the tests use
 
 tofu: $(TOFU) ## Build OpenTofu into .build/bin
 
@@ -220,9 +239,10 @@ $(TFLINT): PACKAGE := github.com/terraform-linters/tflint
 $(VALE): PACKAGE := github.com/vale-cli/vale/v3/cmd/vale
 # Vale's parsers of source code are written in C.
 $(VALE): CGO_ENABLED := 1
+$(ACTIONLINT): PACKAGE := github.com/rhysd/actionlint/cmd/actionlint
 $(VERSITYGW): PACKAGE := github.com/versity/versitygw/cmd/versitygw
 $(KUSTOMIZE): PACKAGE := sigs.k8s.io/kustomize/kustomize/v5
-$(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(KUSTOMIZE) $(VALE) $(VERSITYGW): $(BUILD)/bin/%: acceptance-tests/tools/%/go.mod acceptance-tests/tools/%/go.sum
+$(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(KUSTOMIZE) $(VALE) $(ACTIONLINT) $(VERSITYGW): $(BUILD)/bin/%: acceptance-tests/tools/%/go.mod acceptance-tests/tools/%/go.sum
 	@scripts/need.sh go
 	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ $(PACKAGE)
 	@touch $@

@@ -137,3 +137,8 @@ aws_cli:
 registry:
   preferred: 3.1.2
   source: docker-library/official-images, library/registry (November 2026)
+
+# The scanner of the workflows.
+trivy:
+  preferred: v0.72.0
+  source: aquasecurity/trivy-operator v0.32.0, deploy/helm/values.yaml (the version that the operator runs)

@@ -20,3 +20,6 @@ updates:
   - package-ecosystem: terraform
     directories: [/terraform/modules/*, /terraform/environments/*, /terraform/account]
     schedule: { interval: weekly }
+  - package-ecosystem: github-actions
+    directories: [/, /.github/actions/*]
+    schedule: { interval: weekly }

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../acceptance-tests/tools"
 
-tools=(crd-oracle flux-oracle helm kubernetes kustomize terraform-docs tflint tfplugindocs tofu vale versitygw)
+tools=(actionlint crd-oracle flux-oracle helm kubernetes kustomize terraform-docs tflint tfplugindocs tofu vale versitygw)
 # These libraries affect how a tool parses configurations, so each tool keeps its own versions.
 keep='hashicorp/hcl|hashicorp/terraform|zclconf/|yaml\.in/|cel-go|/kustomize/'
 

@@ -33,6 +33,9 @@ for tool in "$@"; do
     go)
       has go || missing 'Go 1.26 or later (`go`)' 'building OpenTofu and other programs that the tests use' 'https://go.dev/dl/'
       ;;
+    trivy)
+      has trivy || missing 'Trivy (`trivy`)' 'scanning, and listing dependencies' 'https://trivy.dev/docs/latest/getting-started/installation/'
+      ;;
     terraform)
       has "${TERRAFORM:-terraform}" || missing 'Terraform (`terraform`)' 'the acceptance tests' \
         'https://developer.hashicorp.com/terraform/install, or set `TERRAFORM` to its path'

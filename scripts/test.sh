@@ -90,7 +90,7 @@ cat "$logs/tools.out"
 (
   step 'provider documentation' make docs-check
   step 'clippy' clippy
-  step 'other linters' make lint-terraform lint-shell lint-words lint-dependencies
+  step 'other linters' make lint-terraform lint-shell lint-workflows lint-words lint-dependencies
   step 'flux tree' make flux
   step 'AWS tests' make test-aws
   step 'Docker tests' make test-docker

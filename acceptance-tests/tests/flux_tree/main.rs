@@ -15,3 +15,4 @@ mod objects;
 mod oracle;
 mod tree;
 mod versions;
+mod workflows;

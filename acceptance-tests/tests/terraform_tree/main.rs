@@ -25,6 +25,7 @@ mod page;
 mod patches;
 #[path = "../../../flux/plugins/inferadb/tests/support/regions.rs"]
 mod regions;
+mod release;
 mod roles;
 mod subnet_routers;
 mod tree;

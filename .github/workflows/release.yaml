@@ -1,0 +1,66 @@
+# Publishes the provider and the Flux plugin for a tag: docs/releasing.md. It uses no cache, which other runs could have changed.
+name: Release
+on:
+  push:
+    tags: [v*]
+permissions:
+  contents: read
+jobs:
+  build:
+    strategy:
+      matrix:
+        include: # musl makes the programs static, so that they also run in Alpine images such as Terraform's
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl }
+          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: macos-15, target: aarch64-apple-darwin }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    env:
+      RUST_TARGET: ${{ matrix.target }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - if: runner.os == 'Linux'
+        run: sudo apt-get update && sudo apt-get install --yes musl-tools
+      - run: scripts/release.sh build
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: programs-${{ matrix.target }}
+          path: .build/programs
+          include-hidden-files: true
+
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    environment: release
+    env:
+      TAG: ${{ github.ref_name }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          pattern: programs-*
+          merge-multiple: true
+          path: .build/programs
+      - uses: aquasecurity/setup-trivy@81e514348e19b6112ce2a7e3ecbafe19c1e1f567 # v0.3.1
+        with:
+          version: v0.72.0
+      - run: make sbom
+      - run: scripts/github.sh previous-catalog .build/previous.yaml
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - run: gpg --batch --import <<<"$GPG_PRIVATE_KEY"
+        env:
+          GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
+      - run: scripts/release.sh package
+        env:
+          GPG_FINGERPRINT: ${{ vars.GPG_FINGERPRINT }}
+          PREVIOUS: ${{ hashFiles('.build/previous.yaml') && '.build/previous.yaml' || '' }}
+      - run: scripts/release.sh publish
+        env:
+          GH_TOKEN: ${{ secrets.RELEASE_TOKEN }}
