@@ -26,6 +26,17 @@ fn denies_all_traffic(policy: &Json) -> bool {
         && spec["egress"].is_null()
 }
 
+/// Whether an object is a network policy for all pods of its namespace.
+fn selects_all_pods(built: &BuiltObject) -> bool {
+    let selector = match built.kind() {
+        "NetworkPolicy" => "podSelector",
+        "CiliumNetworkPolicy" => "endpointSelector",
+        _ => return false,
+    };
+    let mut specs = built.object["specs"].as_array().into_iter().flatten().chain([&built.object["spec"]]);
+    specs.any(|spec| spec[selector] == serde_json::json!({}))
+}
+
 #[test]
 fn namespaces_have_pod_security_labels_and_a_default_deny_policy() {
     let Some(objects) = built_objects("namespaces_have_pod_security_labels_and_a_default_deny_policy") else { return };
@@ -94,14 +105,14 @@ fn essential_objects_are_never_pruned() {
         let mut protected = BTreeSet::new();
         for built in objects.iter().filter(|built| built.cluster == cluster) {
             let disabled = built.object["metadata"]["annotations"]["kustomize.toolkit.fluxcd.io/prune"] == "disabled";
-            let belongs_to_namespace = built.kind() == "Namespace"
-                || (built.kind() == "NetworkPolicy" && built.object["spec"]["podSelector"] == serde_json::json!({}));
+            let belongs_to_namespace = built.kind() == "Namespace" || selects_all_pods(built);
             assert!(disabled || !belongs_to_namespace, "{cluster}: {} {} can be pruned", built.kind(), built.name());
             if disabled && !belongs_to_namespace {
                 protected.insert((built.kind(), built.name()));
             }
         }
         let expected = [
+            ("CiliumClusterwideNetworkPolicy", "default-deny"),
             ("ConfigMap", "cluster-settings"),
             ("FluxInstance", "flux"),
             ("HelmRelease", "cilium"),

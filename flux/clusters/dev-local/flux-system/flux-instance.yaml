@@ -23,7 +23,7 @@ spec:
   cluster:
     type: kubernetes
     size: small
-    networkPolicy: true
+    networkPolicy: false # its policies allow all egress; ours is in infrastructure/base/controllers/network-policies
   sync:
     kind: OCIRepository
     url: oci://10.5.255.250:5000/inferadb-deploy # the registry of scripts/dev-flux.sh

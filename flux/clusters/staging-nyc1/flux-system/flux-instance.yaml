@@ -23,7 +23,7 @@ spec:
   cluster:
     type: kubernetes
     size: small
-    networkPolicy: true
+    networkPolicy: false # its policies allow all egress; ours is in infrastructure/base/controllers/network-policies
   sync:
     kind: GitRepository
     url: https://github.com/inferadb/deploy.git

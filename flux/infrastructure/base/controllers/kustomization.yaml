@@ -4,3 +4,4 @@ resources:
   - cert-manager
   - cilium
   - inferadb
+  - network-policies

@@ -1,16 +1,15 @@
-# The API server calls the webhook from its node's address.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# The API server's calls come from an address of its node, which Cilium may not attribute to `kube-apiserver`.
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
 metadata:
   name: allow-webhook
   namespace: pod-identity-webhook
 spec:
-  podSelector:
+  endpointSelector:
     matchLabels:
       app.kubernetes.io/name: pod-identity-webhook
-  policyTypes:
-    - Ingress
   ingress:
-    - ports:
-        - port: 8443
-          protocol: TCP
+    - fromEntities: [kube-apiserver, remote-node, host]
+      toPorts:
+        - ports:
+            - { port: "8443", protocol: TCP }

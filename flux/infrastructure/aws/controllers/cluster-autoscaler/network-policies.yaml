@@ -1,18 +1,15 @@
-# The API server (6443) and AWS' APIs (443). Their addresses change, so only ports are restricted.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# AWS' APIs.
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
 metadata:
-  name: allow-api-server-and-aws
+  name: allow-aws
   namespace: cluster-autoscaler
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # the namespace stays too
 spec:
-  podSelector: {}
-  policyTypes:
-    - Egress
+  endpointSelector: {}
   egress:
-    - ports:
-        - port: 443
-          protocol: TCP
-        - port: 6443
-          protocol: TCP
+    - toEntities: [world]
+      toPorts:
+        - ports:
+            - { port: "443", protocol: TCP }

@@ -1,35 +1,31 @@
-# The API server (6443), certificate authorities and the cloud's DNS API (443). Their addresses change, so only ports are restricted.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# Certificate authorities and the cloud's DNS API.
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
 metadata:
-  name: allow-api-server-and-authorities
+  name: allow-authorities
   namespace: cert-manager
-  annotations:
-    kustomize.toolkit.fluxcd.io/prune: disabled # the namespace stays too
 spec:
-  podSelector: {}
-  policyTypes:
-    - Egress
+  endpointSelector:
+    matchLabels:
+      app.kubernetes.io/component: controller
   egress:
-    - ports:
-        - port: 443
-          protocol: TCP
-        - port: 6443
-          protocol: TCP
+    - toEntities: [world]
+      toPorts:
+        - ports:
+            - { port: "443", protocol: TCP }
 ---
-# The API server calls the webhook from its node's address.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# The API server's calls come from an address of its node, which Cilium may not attribute to `kube-apiserver`.
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
 metadata:
   name: allow-webhook
   namespace: cert-manager
 spec:
-  podSelector:
+  endpointSelector:
     matchLabels:
       app.kubernetes.io/component: webhook
-  policyTypes:
-    - Ingress
   ingress:
-    - ports:
-        - port: 10250
-          protocol: TCP
+    - fromEntities: [kube-apiserver, remote-node, host]
+      toPorts:
+        - ports:
+            - { port: "10250", protocol: TCP }

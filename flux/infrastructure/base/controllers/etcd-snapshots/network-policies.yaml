@@ -1,18 +1,19 @@
-# The addresses of the control-plane nodes, of STS and of the bucket change, so only ports are restricted.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+# The Talos API of the control-plane nodes, then STS and the bucket.
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
 metadata:
   name: allow-talos-api-and-bucket
   namespace: etcd-snapshots
-  annotations:
-    kustomize.toolkit.fluxcd.io/prune: disabled # the namespace stays too
 spec:
-  podSelector: {}
-  policyTypes:
-    - Egress
+  endpointSelector:
+    matchLabels:
+      app.kubernetes.io/name: etcd-snapshots
   egress:
-    - ports:
-        - port: 50000
-          protocol: TCP
-        - port: 443
-          protocol: TCP
+    - toEntities: [kube-apiserver]
+      toPorts:
+        - ports:
+            - { port: "50000", protocol: TCP }
+    - toEntities: [world]
+      toPorts:
+        - ports:
+            - { port: "443", protocol: TCP }

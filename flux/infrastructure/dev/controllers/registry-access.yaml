@@ -1,0 +1,13 @@
+# Lets source-controller reach the registry of scripts/dev-flux.sh. A patch, because all rules of Flux must be in one object.
+- op: add
+  path: /specs/-
+  value:
+    description: The local registry
+    endpointSelector:
+      matchLabels:
+        app: source-controller
+    egress:
+      - toCIDR: [10.5.255.250/32]
+        toPorts:
+          - ports:
+              - { port: "5000", protocol: TCP }
