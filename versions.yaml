@@ -81,6 +81,20 @@ cert_manager:
   chart: oci://quay.io/jetstack/charts/cert-manager
   chart_source: cert-manager/cert-manager v1.21.3, deploy/charts/cert-manager (values.yaml, values.schema.json)
 
+# It selects the versions of Envoy, the rate limit service and the Gateway API (v1.6.1).
+envoy_gateway:
+  preferred: v1.9.1
+  supported: { from: v1.9, to: v1.9 }
+  kubernetes: { from: "1.33", to: "1.36" }
+  source: envoyproxy/gateway v1.9.1, .github/workflows/build_and_test.yaml (the versions of its conformance tests)
+  chart: oci://docker.io/envoyproxy/gateway-helm
+  chart_source: envoyproxy/gateway v1.9.1, charts/gateway-helm
+
+# Stores the counters of rate limits.
+valkey:
+  preferred: 9.0.1
+  source: valkey-io/valkey-helm, appVersion of chart 0.9.0; the user ID is from Dockerfile.template of valkey-io/valkey-container
+
 terraform:
   preferred: 1.11.4
   supported: { from: "1.11" }

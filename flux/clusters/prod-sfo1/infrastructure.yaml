@@ -52,6 +52,10 @@ spec:
       kind: ClusterIssuer
       current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
       failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
+    # Gateways have no condition `Ready`, so Flux would not wait for the proxies.
+    - apiVersion: gateway.networking.k8s.io/v1
+      kind: Gateway
+      current: status.conditions.exists(c, c.type == 'Programmed' && c.status == 'True' && c.observedGeneration == metadata.generation)
   decryption:
     provider: sops
     secretRef:

@@ -3,5 +3,6 @@ kind: Kustomization
 resources:
   - cert-manager
   - cilium
+  - envoy-gateway
   - inferadb
   - network-policies

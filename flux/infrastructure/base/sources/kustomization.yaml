@@ -3,3 +3,4 @@ kind: Kustomization
 resources:
   - cert-manager.yaml
   - cilium.yaml
+  - envoy-gateway.yaml

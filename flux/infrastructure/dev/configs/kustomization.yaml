@@ -3,3 +3,5 @@ kind: Kustomization
 resources:
   - ../../base/configs
   - issuer.yaml
+patches:
+  - path: gateway.yaml

@@ -7,3 +7,4 @@ patches:
     target:
       kind: CiliumNetworkPolicy
       name: flux
+  - path: envoy-gateway.yaml

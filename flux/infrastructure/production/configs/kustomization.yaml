@@ -5,3 +5,5 @@ resources:
   - issuer.yaml
   - ../../aws/configs
   - ../../../notifications
+patches:
+  - path: gateway.yaml

@@ -1,0 +1,11 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - network-policies.yaml
+  - proxy.yaml
+  - certificate.yaml
+  - gateway.yaml
+  - client-traffic.yaml
+  - redirect.yaml
+  - pod-monitors.yaml
+  - alerts.yaml

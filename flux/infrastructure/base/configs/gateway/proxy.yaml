@@ -1,0 +1,88 @@
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata:
+  name: public
+spec:
+  controllerName: gateway.envoyproxy.io/gatewayclass-controller
+  parametersRef:
+    group: gateway.envoyproxy.io
+    kind: EnvoyProxy
+    name: public
+    namespace: envoy-gateway-system
+---
+# The controller creates the Deployment, Service and PodDisruptionBudget `envoy-public` from this. The node ports are fixed, so the class
+# can only have one Gateway.
+apiVersion: gateway.envoyproxy.io/v1alpha1
+kind: EnvoyProxy
+metadata:
+  name: public
+  namespace: envoy-gateway-system
+spec:
+  shutdown:
+    minDrainDuration: 10s # until every node has stopped sending new connections to the pod
+    drainTimeout: 30s # the load balancer's deregistration delay
+  provider:
+    type: Kubernetes
+    kubernetes:
+      envoyService:
+        name: envoy-public
+        type: NodePort
+        externalTrafficPolicy: Cluster # every worker is a healthy target, with or without a proxy
+        patch:
+          type: StrategicMerge
+          value:
+            spec:
+              ports:
+                - { port: 80, nodePort: 30080 }
+                - { port: 443, nodePort: 30443 }
+      envoyPDB:
+        name: envoy-public
+        maxUnavailable: 1
+      envoyDeployment:
+        name: envoy-public
+        replicas: 2
+        strategy:
+          type: RollingUpdate
+          rollingUpdate:
+            maxSurge: 1
+            maxUnavailable: 0
+        container:
+          resources:
+            requests:
+              cpu: 250m
+              memory: 256Mi
+            limits:
+              memory: 1Gi
+        # No tolerations: proxies stay off Spot Instances and database nodes.
+        pod:
+          priorityClassName: infrastructure
+          securityContext:
+            runAsNonRoot: true
+            seccompProfile:
+              type: RuntimeDefault
+          topologySpreadConstraints:
+            - maxSkew: 1
+              topologyKey: topology.kubernetes.io/zone
+              whenUnsatisfiable: ScheduleAnyway
+              matchLabelKeys: [pod-template-hash]
+              labelSelector:
+                matchLabels:
+                  gateway.envoyproxy.io/owning-gateway-name: public
+            - maxSkew: 1
+              topologyKey: kubernetes.io/hostname
+              whenUnsatisfiable: ScheduleAnyway
+              matchLabelKeys: [pod-template-hash]
+              labelSelector:
+                matchLabels:
+                  gateway.envoyproxy.io/owning-gateway-name: public
+        patch:
+          type: StrategicMerge
+          value:
+            spec:
+              template:
+                spec:
+                  containers:
+                    - name: shutdown-manager
+                      resources:
+                        limits:
+                          memory: 256Mi # its preStop hook starts a second process

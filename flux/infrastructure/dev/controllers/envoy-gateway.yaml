@@ -1,0 +1,26 @@
+# One small replica of each.
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: envoy-gateway
+  namespace: envoy-gateway-system
+spec:
+  values:
+    deployment:
+      replicas: 1
+      envoyGateway:
+        resources:
+          requests:
+            cpu: 10m
+            memory: 64Mi
+    config:
+      envoyGateway:
+        provider:
+          kubernetes:
+            rateLimitDeployment:
+              replicas: 1
+              container:
+                resources:
+                  requests:
+                    cpu: 10m
+                    memory: 32Mi
