@@ -5,15 +5,3 @@ kind: Secret
 metadata:
   name: sops-age
   namespace: flux-system
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: bucket
-  namespace: etcd-snapshots
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: slack
-  namespace: flux-system

@@ -47,6 +47,10 @@ spec:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system
   healthCheckExprs:
+    # An outage of the secret store must not stop deployments. Each ExternalSecret reports it.
+    - apiVersion: external-secrets.io/v1
+      kind: ClusterSecretStore
+      current: "true"
     # Issuers need an account with the certificate authority before they can issue certificates.
     - apiVersion: cert-manager.io/v1
       kind: ClusterIssuer
@@ -64,7 +68,7 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
-      # Settings that must not be in Git, created by hand (flux/README.md). Without it, defaults apply.
+      # Settings that must not be in Git, which `operations` reads from the secret store. Until then, defaults apply.
       - kind: Secret
         name: cluster-secrets
         optional: true

@@ -8,6 +8,7 @@ resources:
   - infrastructure.yaml
   - database.yaml
   - apps.yaml
+  - operations.yaml
 # kustomize replaces these values, not Flux: Flux substitutes from the ConfigMap in the cluster, so a commit that adds a setting and
 # uses it here could never be applied.
 replacements:

@@ -1,8 +1,14 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
+  - access
   - cert-manager
   - cilium
   - envoy-gateway
+  - external-secrets
+  - flux-operator
   - inferadb
+  - metrics-server
+  - monitoring
   - network-policies
+  - priority-classes

@@ -4,3 +4,7 @@ resources:
   - cert-manager.yaml
   - cilium.yaml
   - envoy-gateway.yaml
+  - external-secrets.yaml
+  - flux-operator.yaml
+  - kube-prometheus-stack.yaml
+  - metrics-server.yaml

@@ -3,5 +3,6 @@ kind: Kustomization
 resources:
   - ../../base/configs
   - issuer.yaml
+  - secret-store
 patches:
   - path: gateway.yaml

@@ -6,5 +6,9 @@ resources:
   - ../../base/controllers/etcd-snapshots
 components:
   - ../../aws/controllers
+  - alertmanager
 patches:
   - path: cert-manager.yaml
+  - path: external-secrets.yaml
+  - path: metrics-server.yaml
+  - path: prometheus.yaml

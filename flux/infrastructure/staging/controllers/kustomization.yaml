@@ -6,3 +6,5 @@ resources:
   - ../../base/controllers/etcd-snapshots
 components:
   - ../../aws/controllers
+patches:
+  - path: prometheus.yaml

@@ -43,6 +43,8 @@ spec:
           ports:
             - name: https
               containerPort: 8443
+            - name: metrics
+              containerPort: 9999
           readinessProbe: &probe
             httpGet:
               scheme: HTTPS

@@ -27,6 +27,7 @@ spec:
       # The role only allows volumes with this cluster's tags. A destroy lists them with the names of their claims.
       k8sTagClusterId: ${ENVIRONMENT}-${REGION}-${CLUSTER_NAME}
       extraCreateMetadata: true
+      enableMetrics: true
       serviceAccount:
         name: ebs-csi-controller
       env:

@@ -37,6 +37,7 @@ spec:
     podTerminationGracePeriod: 90
     excludeFromLoadBalancers: true
     emitKubernetesEvents: true
+    enablePrometheusServer: true
     replicas: 2
     podDisruptionBudget:
       maxUnavailable: 1

@@ -26,6 +26,7 @@ spec:
       enabled: true
       keep: true # deleting the definitions would delete every certificate
     global:
+      priorityClassName: infrastructure
       leaderElection:
         namespace: cert-manager
     dns01RecursiveNameserversOnly: true # network policies block the zone's name servers

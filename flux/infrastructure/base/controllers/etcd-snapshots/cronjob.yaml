@@ -16,6 +16,7 @@ spec:
             app.kubernetes.io/name: etcd-snapshots
         spec:
           serviceAccountName: etcd-snapshots
+          priorityClassName: infrastructure
           restartPolicy: Never
           automountServiceAccountToken: false
           securityContext:

@@ -1,0 +1,13 @@
+# The key `engine` is the secret `inferadb/ENVIRONMENT/engine` in the cluster's region. Without `auth`, the controller uses its IAM role.
+apiVersion: external-secrets.io/v1
+kind: ClusterSecretStore
+metadata:
+  name: ${SECRET_STORE}
+spec:
+  conditions:
+    - namespaces: [etcd-snapshots, flux-system, inferadb, monitoring, tailscale]
+  provider:
+    aws:
+      service: SecretsManager
+      region: ${PROVIDER_REGION}
+      prefix: inferadb/${ENVIRONMENT}/

@@ -1,0 +1,8 @@
+# Connects pods of different regions through the tailnet.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - namespace
+  - network-policies.yaml
+  - source.yaml
+  - helmrelease.yaml

@@ -1,0 +1,7 @@
+# Copies secrets from the store of the environment into Secrets.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - namespace
+  - network-policies.yaml
+  - helmrelease.yaml

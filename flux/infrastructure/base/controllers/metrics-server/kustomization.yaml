@@ -1,0 +1,7 @@
+# Serves the CPU and memory usage of pods to autoscalers and to `kubectl top`.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - namespace
+  - network-policies.yaml
+  - helmrelease.yaml
