@@ -51,6 +51,9 @@ flux_operator:
   supported: { from: v0.53, to: v0.59 }
   flux: { from: v2.2, to: v2.9 }
   source: controlplaneio-fluxcd/flux-operator, config/data/flux-images (v0.53.0 adds v2.9.0, v0.59.0 has v2.9.5; December 2026)
+  # The chart has the same version, without the `v`.
+  chart: oci://ghcr.io/controlplaneio-fluxcd/charts/flux-operator
+  chart_source: controlplaneio-fluxcd/charts, charts/flux-operator. Values and labels were read at 0.49.0 (May 2026)
 
 # The version in kustomize-controller. Others may render differently.
 kustomize:
@@ -108,6 +111,40 @@ opentofu:
 moto:
   preferred: 5.2.5
   source: acceptance-tests/sandbox/moto/requirements.txt installs it
+
+# The next five versions are those of Helm charts.
+external_secrets:
+  preferred: 2.9.0
+  kubernetes: { from: "1.36", to: "1.36" }
+  chart: https://charts.external-secrets.io
+  source: external-secrets/external-secrets, tag helm-chart-2.9.0; docs/introduction/stability-support.md (August 2026)
+
+kube_prometheus_stack:
+  preferred: 88.5.3
+  kubernetes: { from: "1.25" }
+  chart: oci://ghcr.io/prometheus-community/charts/kube-prometheus-stack
+  source: prometheus-community/helm-charts, tag kube-prometheus-stack-88.5.3 with operator v0.93.1; kubeVersion in Chart.yaml (August 2026)
+
+local_path_provisioner:
+  preferred: 0.0.37
+  chart: oci://ghcr.io/rancher/local-path-provisioner/charts/local-path-provisioner
+  source: rancher/local-path-provisioner v0.0.37, deploy/chart; .github/workflows/helm-release.yml names the registry (August 2026)
+
+metrics_server:
+  preferred: 3.13.1
+  kubernetes: { from: "1.31" }
+  chart: https://kubernetes-sigs.github.io/metrics-server/
+  source: kubernetes-sigs/metrics-server, tag metrics-server-helm-chart-3.13.1 with v0.8.1; README.md, "Compatibility Matrix" (June 2026)
+
+tailscale_operator:
+  preferred: 1.102.3
+  chart: https://pkgs.tailscale.com/helmcharts
+  source: tailscale/tailscale v1.102.3, cmd/k8s-operator/deploy/chart (August 2026)
+
+# The helper pods of local-path-provisioner, whose chart says `latest`.
+busybox:
+  preferred: 1.37.0
+  source: kubernetes/kubernetes v1.36, test/images/busybox/BASEIMAGE
 
 kubelet_serving_cert_approver:
   preferred: 0.11.0

@@ -19,7 +19,7 @@ TEXT
 
 case ${1:-} in -h | --help) usage && exit ;; esac
 
-for tool in docker kubectl flux git python3; do
+for tool in docker kubectl helm flux git python3; do
   command -v "$tool" >/dev/null || { echo "missing: $tool (install it as docs/getting-started.md describes)" >&2 && exit 1; }
 done
 export KUBECONFIG=$PWD/.build/dev/kubeconfig

@@ -5,8 +5,8 @@ cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'TEXT'
-Installs Flux in the cluster of kubectl's current context. Running it again changes nothing, except that it upgrades flux-operator to the
-version in versions.yaml. If Flux in that cluster syncs another directory, nothing is changed.
+Installs Flux in the cluster of kubectl's current context. Flux then manages and upgrades flux-operator. Running the script again
+reinstalls flux-operator if it is missing. If Flux in that cluster syncs another directory, nothing is changed.
 
 usage: scripts/flux-bootstrap.sh CLUSTER
 
@@ -30,7 +30,8 @@ if [ -z "$cluster" ] || [ ! -d "$path" ]; then
   exit 2
 fi
 command -v kubectl >/dev/null || { echo "missing: kubectl (https://kubernetes.io/docs/tasks/tools/)" >&2 && exit 1; }
-command -v git >/dev/null || { echo "missing: git, which kubectl needs to download flux-operator's manifests (https://git-scm.com/downloads)" >&2 && exit 1; }
+command -v helm >/dev/null || { echo "missing: helm, version 4 (https://helm.sh/docs/intro/install/)" >&2 && exit 1; }
+case $(helm version --short) in v[23].*) echo "Helm 4 is required (https://helm.sh/docs/intro/install/)" >&2 && exit 1 ;; esac
 kubectl_flux() { kubectl --namespace flux-system "$@"; }
 
 # Check the context first: the wrong one would send this cluster's settings and secrets to another cluster.
@@ -48,9 +49,27 @@ if [ -n "$synced" ] && [ "${synced%/}" != "$path" ]; then
   exit 1
 fi
 
-operator=$(scripts/preferred-version.sh flux_operator)
-echo "Installing flux-operator $operator"
-kubectl apply --server-side --force-conflicts --kustomize "https://github.com/controlplaneio-fluxcd/flux-operator/config/default?ref=$operator"
+# Prints the Deployment of flux-operator if it exists and matches a label selector.
+operator() { kubectl_flux get deployments --field-selector metadata.name=flux-operator --selector "$1" --output name; }
+
+managed=$(operator helm.toolkit.fluxcd.io/name=flux-operator)
+if [ -n "$managed" ]; then
+  # This checkout may be older than what Flux has installed.
+  echo "Flux manages flux-operator"
+else
+  # Helm cannot adopt a Deployment from the operator's plain manifests, because its selector differs. Flux keeps running without it.
+  plain=$(operator 'app.kubernetes.io/managed-by!=Helm')
+  if [ -n "$plain" ]; then kubectl_flux delete "$plain"; fi
+
+  # With the name, chart and values of the HelmRelease, Flux adopts the release.
+  source=flux/infrastructure/base/sources/flux-operator.yaml
+  chart=$(awk '$1 == "url:" { print $2 }' "$source")
+  version=$(awk '$1 == "tag:" { print $2 }' "$source")
+  echo "Installing flux-operator $version"
+  sed '1,/^  values:$/d' flux/infrastructure/base/controllers/flux-operator/helmrelease.yaml |
+    helm upgrade flux-operator "$chart" --install --version "$version" --namespace flux-system --create-namespace --values - \
+      --take-ownership --server-side=true --force-conflicts
+fi
 kubectl_flux rollout status deployment/flux-operator --timeout 5m
 
 # Flux needs the Secret even if nothing is encrypted.

@@ -1,27 +1,38 @@
-//! `scripts/flux-bootstrap.sh` checks the cluster before it changes anything. `fake/kubectl` plays the cluster and records all calls.
+//! `scripts/flux-bootstrap.sh` checks the cluster before it changes anything. `fake/kubectl` and `fake/helm` play the cluster and
+//! record all calls.
 
 use std::fs;
 use std::process::Command;
 
 use acceptance_tests::terraform::tool::repository;
+use serde_json::Value as Json;
 use tempfile::TempDir;
+
+use crate::tree::yaml;
 
 struct Outcome {
     success: bool,
     output: String,
-    /// The arguments of each call to kubectl.
+    /// The arguments of each call to kubectl and Helm.
     calls: String,
+    /// The values that Helm received.
+    values: String,
 }
 
 fn bootstrap(cluster: &str, synced: &str, unreachable: &str) -> Outcome {
+    bootstrap_with_operator(cluster, synced, unreachable, "")
+}
+
+fn bootstrap_with_operator(cluster: &str, synced: &str, unreachable: &str, operator: &str) -> Outcome {
     let directory = TempDir::new().unwrap();
     let calls = directory.path().join("calls");
+    let values = directory.path().join("values");
     let fake = repository().join("acceptance-tests/tests/flux_tree/fake");
     let path = format!("{}:{}", fake.display(), std::env::var("PATH").unwrap());
     let output = Command::new(repository().join("scripts/flux-bootstrap.sh"))
         .arg(cluster)
-        .envs([("PATH", path.as_str()), ("SYNCED", synced), ("UNREACHABLE", unreachable)])
-        .env("CALLS", &calls)
+        .envs([("PATH", path.as_str()), ("SYNCED", synced), ("UNREACHABLE", unreachable), ("OPERATOR", operator)])
+        .envs([("CALLS", &calls), ("VALUES", &values)])
         .env_remove("SOPS_AGE_KEY_FILE")
         .output()
         .unwrap();
@@ -29,6 +40,7 @@ fn bootstrap(cluster: &str, synced: &str, unreachable: &str) -> Outcome {
         success: output.status.success(),
         output: format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr)),
         calls: fs::read_to_string(calls).unwrap(),
+        values: fs::read_to_string(values).unwrap_or_default(),
     }
 }
 
@@ -40,6 +52,30 @@ fn installs_flux_in_a_new_cluster() {
     assert!(outcome.output.starts_with(announcement), "{}", outcome.output);
     let apply = "apply --server-side --force-conflicts --filename flux/clusters/prod-nyc1/cluster-settings.yaml";
     assert!(outcome.calls.contains(apply), "{}", outcome.calls);
+}
+
+#[test]
+fn installs_the_release_that_flux_adopts() {
+    let outcome = bootstrap("prod-nyc1", "", "");
+    let release = yaml("flux/infrastructure/base/controllers/flux-operator/helmrelease.yaml");
+    let source = yaml("flux/infrastructure/base/sources/flux-operator.yaml");
+    let [name, chart, version, namespace] =
+        [&release["spec"]["releaseName"], &source["spec"]["url"], &source["spec"]["ref"]["tag"], &release["metadata"]["namespace"]]
+            .map(|value| value.as_str().unwrap());
+    let install = format!("helm upgrade {name} {chart} --install --version {version} --namespace {namespace} ");
+    assert!(outcome.calls.contains(&install), "{}", outcome.calls);
+    assert_eq!(serde_saphyr::from_str::<Json>(&outcome.values).unwrap(), release["spec"]["values"]);
+    assert!(!outcome.values.contains("${"), "the script substitutes no variables: {}", outcome.values);
+}
+
+#[test]
+fn installs_the_operator_unless_flux_manages_it() {
+    for (operator, deletes, installs) in [("", false, true), ("kubectl", true, true), ("helm", false, true), ("flux", false, false)] {
+        let outcome = bootstrap_with_operator("prod-nyc1", "flux/clusters/prod-nyc1", "", operator);
+        assert!(outcome.success, "{operator}: {}", outcome.output);
+        let actual = (outcome.calls.contains("delete deployment.apps/flux-operator"), outcome.calls.contains("helm upgrade"));
+        assert_eq!(actual, (deletes, installs), "{operator}: {}", outcome.calls);
+    }
 }
 
 #[test]

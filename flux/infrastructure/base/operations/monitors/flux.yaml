@@ -11,25 +11,22 @@ spec:
     - port: http-prom
       honorLabels: true # keep the namespace of the object that a metric describes
 ---
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
+apiVersion: cilium.io/v2
+kind: CiliumNetworkPolicy
 metadata:
   name: allow-metrics-flux
   namespace: flux-system
 spec:
-  podSelector:
+  endpointSelector:
     matchLabels:
       app.kubernetes.io/part-of: flux
-  policyTypes:
-    - Ingress
+  enableDefaultDeny:
+    ingress: false # on its own, this rule must not block Flux' artifacts
   ingress:
-    - from:
-        - namespaceSelector:
-            matchLabels:
-              kubernetes.io/metadata.name: monitoring
-          podSelector:
-            matchLabels:
-              app.kubernetes.io/name: prometheus
-      ports:
-        - port: 8080
-          protocol: TCP
+    - fromEndpoints:
+        - matchLabels:
+            io.kubernetes.pod.namespace: monitoring
+            app.kubernetes.io/name: prometheus
+      toPorts:
+        - ports:
+            - { port: "8080", protocol: TCP }
