@@ -5,3 +5,12 @@ kind: Secret
 metadata:
   name: sops-age
   namespace: flux-system
+---
+# External-secrets creates this one. Validation needs a value for its variable.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: cluster-secrets
+  namespace: flux-system
+stringData:
+  PAGERDUTY_ROUTING_KEY: example

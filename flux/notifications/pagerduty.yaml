@@ -4,6 +4,8 @@ kind: Provider
 metadata:
   name: pagerduty
   namespace: flux-system
+  annotations:
+    waive.inferadb.com/variable-secret: Flux reads the routing key only from `channel`. The key can send events, but cannot read anything
 spec:
   type: pagerduty
   address: https://events.pagerduty.com

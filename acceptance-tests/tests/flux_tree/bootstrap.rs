@@ -59,9 +59,13 @@ fn installs_the_release_that_flux_adopts() {
     let outcome = bootstrap("prod-nyc1", "", "");
     let release = yaml("flux/infrastructure/base/controllers/flux-operator/helmrelease.yaml");
     let source = yaml("flux/infrastructure/base/sources/flux-operator.yaml");
-    let [name, chart, version, namespace] =
-        [&release["spec"]["releaseName"], &source["spec"]["url"], &source["spec"]["ref"]["tag"], &release["metadata"]["namespace"]]
-            .map(|value| value.as_str().unwrap());
+    let [name, chart, version, namespace] = [
+        &release["spec"]["releaseName"],
+        &source["spec"]["url"],
+        &source["spec"]["ref"]["tag"],
+        &release["metadata"]["namespace"],
+    ]
+    .map(|value| value.as_str().unwrap());
     let install = format!("helm upgrade {name} {chart} --install --version {version} --namespace {namespace} ");
     assert!(outcome.calls.contains(&install), "{}", outcome.calls);
     assert_eq!(serde_saphyr::from_str::<Json>(&outcome.values).unwrap(), release["spec"]["values"]);
@@ -70,7 +74,9 @@ fn installs_the_release_that_flux_adopts() {
 
 #[test]
 fn installs_the_operator_unless_flux_manages_it() {
-    for (operator, deletes, installs) in [("", false, true), ("kubectl", true, true), ("helm", false, true), ("flux", false, false)] {
+    for (operator, deletes, installs) in
+        [("", false, true), ("kubectl", true, true), ("helm", false, true), ("flux", false, false)]
+    {
         let outcome = bootstrap_with_operator("prod-nyc1", "flux/clusters/prod-nyc1", "", operator);
         assert!(outcome.success, "{operator}: {}", outcome.output);
         let actual = (outcome.calls.contains("delete deployment.apps/flux-operator"), outcome.calls.contains("helm upgrade"));

@@ -11,6 +11,7 @@ mod aws;
 mod backup_credentials;
 mod bootstrap;
 mod clusters;
+mod foundation;
 mod objects;
 mod oracle;
 mod tree;

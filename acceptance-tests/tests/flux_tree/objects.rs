@@ -116,9 +116,11 @@ fn essential_objects_are_never_pruned() {
             ("ConfigMap", "cluster-settings"),
             ("FluxInstance", "flux"),
             ("HelmRelease", "cilium"),
+            ("HelmRelease", "flux-operator"),
             ("Kustomization", "apps"),
             ("Kustomization", "configs"),
             ("Kustomization", "controllers"),
+            ("Kustomization", "operations"),
             ("Kustomization", "sources"),
         ];
         assert_eq!(protected, BTreeSet::from(expected), "{cluster}");

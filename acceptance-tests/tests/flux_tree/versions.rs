@@ -41,6 +41,9 @@ fn incompatibilities(used: &Versions, versions: &Json) -> Vec<String> {
         ("Kubernetes", &used.kubernetes, on_kubernetes("cilium"), "Cilium"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("cert_manager"), "cert-manager"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("cluster_autoscaler"), "the cluster autoscaler"),
+        ("Kubernetes", &used.kubernetes, on_kubernetes("external_secrets"), "external-secrets"),
+        ("Kubernetes", &used.kubernetes, on_kubernetes("kube_prometheus_stack"), "kube-prometheus-stack"),
+        ("Kubernetes", &used.kubernetes, on_kubernetes("metrics_server"), "metrics-server"),
     ]
     .into_iter()
     .filter(|(_, version, range, _)| range.is_null() || !within(version, range))

@@ -8,7 +8,7 @@ spec:
     matchLabels:
       k8s-app: kube-dns
   podMetricsEndpoints:
-    - portNumber: 9153
+    - port: metrics
 ---
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
