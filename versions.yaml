@@ -97,6 +97,25 @@ envoy_gateway:
 valkey:
   preferred: 9.0.1
   source: valkey-io/valkey-helm, appVersion of chart 0.9.0; the user ID is from Dockerfile.template of valkey-io/valkey-container
+kyverno:
+  preferred: v1.19.1
+  source: kyverno/kyverno v1.19.1; acceptance-tests/tools/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
+
+kyverno_chart:
+  preferred: 3.9.1
+  chart: oci://ghcr.io/kyverno/charts/kyverno
+  source: kyverno/kyverno v1.19.1, charts/kyverno/Chart.yaml and .github/workflows/helm-release.yaml
+
+# Signs images in .github/workflows/sign-image.yaml. Kyverno verifies them with the same version.
+cosign:
+  preferred: v3.1.2
+  source: kyverno/kyverno v1.19.1, go.mod
+
+# The version of the Helm chart.
+trivy_operator:
+  preferred: 0.34.0
+  chart: oci://ghcr.io/aquasecurity/helm-charts/trivy-operator
+  source: aquasecurity/trivy-operator v0.32.0, deploy/helm (July 2026)
 
 terraform:
   preferred: 1.11.4

@@ -88,7 +88,6 @@ fn documentation_covers_all_required_aspects() {
         "var.settings.TLS_ISSUER",
         "var.settings.SECRET_STORE",
         "var.settings.NETWORK_POLICIES",
-        "var.settings.IMAGE_SIGNING",
         "var.settings.ALERTING",
     ] {
         assert!(expressions.iter().any(|documented| documented == expression), "no row for `{expression}`");

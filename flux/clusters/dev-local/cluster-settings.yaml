@@ -43,6 +43,5 @@ data:
   TLS_ISSUER: "self-signed"
   SECRET_STORE: "local"
   NETWORK_POLICIES: "permissive"
-  IMAGE_SIGNING: "Audit"
   TAILSCALE: "false"
   ALERTING: "false"

@@ -43,6 +43,5 @@ data:
   TLS_ISSUER: "letsencrypt-production"
   SECRET_STORE: "production"
   NETWORK_POLICIES: "enforced"
-  IMAGE_SIGNING: "Enforce"
   TAILSCALE: "true"
   ALERTING: "true"

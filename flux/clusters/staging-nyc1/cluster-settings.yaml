@@ -43,6 +43,5 @@ data:
   TLS_ISSUER: "letsencrypt-staging"
   SECRET_STORE: "staging"
   NETWORK_POLICIES: "enforced"
-  IMAGE_SIGNING: "Enforce"
   TAILSCALE: "true"
   ALERTING: "false"

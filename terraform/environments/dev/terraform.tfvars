@@ -25,7 +25,6 @@ settings = {
   FDB_BACKUP_RETENTION_DAYS   = "0"
   FDB_BACKUP_SNAPSHOT_SECONDS = "0"
   FDB_VOLUME_SIZE             = "8Gi"
-  IMAGE_SIGNING               = "Audit"
   LOGS_RETENTION_DAYS         = "1"
   METRICS_RETENTION_DAYS      = "1"
   NETWORK_POLICIES            = "permissive"

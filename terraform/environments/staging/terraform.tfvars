@@ -49,7 +49,6 @@ settings = {
   FDB_BACKUP_RETENTION_DAYS   = "30"
   FDB_BACKUP_SNAPSHOT_SECONDS = "86400"
   FDB_VOLUME_SIZE             = "64Gi"
-  IMAGE_SIGNING               = "Enforce"
   LOGS_RETENTION_DAYS         = "30"
   METRICS_RETENTION_DAYS      = "90"
   NETWORK_POLICIES            = "enforced"

@@ -3,3 +3,4 @@ kind: Kustomization
 resources:
   - foundationdb-operator
   - gateway
+  - kyverno

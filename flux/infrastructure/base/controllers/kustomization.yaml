@@ -12,3 +12,4 @@ resources:
   - monitoring
   - network-policies
   - priority-classes
+  - kyverno

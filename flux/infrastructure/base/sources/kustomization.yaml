@@ -8,3 +8,4 @@ resources:
   - flux-operator.yaml
   - kube-prometheus-stack.yaml
   - metrics-server.yaml
+  - kyverno.yaml

@@ -2,8 +2,11 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/configs
+  - ../../base/configs/trivy-operator
   - issuer.yaml
   - ../../aws/configs
   - ../../../notifications
 patches:
   - path: gateway.yaml
+components:
+  - ../../base/configs/kyverno/deny

@@ -4,9 +4,11 @@ resources:
   - ../../base/controllers
   - ../../base/controllers/kubelet-serving-cert-approver
   - ../../base/controllers/etcd-snapshots
+  - ../../base/controllers/trivy-operator
 components:
   - ../../aws/controllers
   - alertmanager
+  - ../../base/controllers/kyverno/high-availability
 patches:
   - path: cert-manager.yaml
   - path: external-secrets.yaml

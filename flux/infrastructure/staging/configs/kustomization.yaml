@@ -2,5 +2,8 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/configs
+  - ../../base/configs/trivy-operator
   - issuer.yaml
   - ../../aws/configs
+components:
+  - ../../base/configs/kyverno/deny

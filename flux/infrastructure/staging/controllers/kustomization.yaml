@@ -4,7 +4,9 @@ resources:
   - ../../base/controllers
   - ../../base/controllers/kubelet-serving-cert-approver
   - ../../base/controllers/etcd-snapshots
+  - ../../base/controllers/trivy-operator
 components:
   - ../../aws/controllers
+  - ../../base/controllers/kyverno/high-availability
 patches:
   - path: prometheus.yaml

@@ -1,0 +1,36 @@
+# The policies only report violations. The components ../deny and ../deny-unsigned enforce them: docs/supply-chain.md
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - allowed-registries.yaml
+  - image-signatures.yaml
+  - required-labels.yaml
+  - restricted-capabilities.yaml
+patches:
+  - target:
+      group: policies.kyverno.io
+    patch: |
+      # A wrong policy must not stop the control plane, the network, Flux or Kyverno, which are needed to correct it. By name: whoever
+      # can label a namespace must not be able to exempt it.
+      - op: add
+        path: /spec/matchConstraints/namespaceSelector
+        value:
+          matchExpressions:
+            - key: kubernetes.io/metadata.name
+              operator: NotIn
+              values: [flux-system, kube-system, kyverno]
+      # Only pods are checked, not their controllers. Kyverno requires that for the next patch.
+      - op: add
+        path: /spec/autogen
+        value:
+          podControllers:
+            controllers: []
+  # Kyverno copies these policies into ValidatingAdmissionPolicies, which the API server evaluates even while Kyverno is down. They cannot
+  # use Kyverno's own CEL functions.
+  - target:
+      kind: ValidatingPolicy
+    patch: |
+      - op: add
+        path: /spec/autogen/validatingAdmissionPolicy
+        value:
+          enabled: true

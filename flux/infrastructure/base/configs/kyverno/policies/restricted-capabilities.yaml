@@ -1,0 +1,39 @@
+# Pod Security has one level for a whole namespace. This policy also restricts the other pods of a namespace that needs a lower level for one.
+apiVersion: policies.kyverno.io/v1
+kind: ValidatingPolicy
+metadata:
+  name: restricted-capabilities
+spec:
+  validationActions: [Audit]
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      # The security context of a container is immutable.
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods]
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [pods/ephemeralcontainers]
+  variables:
+    # NAMESPACE/SERVICE_ACCOUNT. docs/supply-chain.md has the reasons.
+    - name: exempt
+      expression: >-
+        [
+          'ebs-csi-driver/ebs-csi-node-sa'
+        ]
+    - name: refused
+      expression: >-
+        (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).filter(c,
+          c.?securityContext.?privileged.orValue(false) ||
+          !('ALL' in c.?securityContext.?capabilities.?drop.orValue([])) ||
+          c.?securityContext.?capabilities.?add.orValue([]).exists(capability, capability != 'NET_BIND_SERVICE')
+        ).map(c, c.name)
+  validations:
+    - expression: >-
+        size(variables.refused) == 0 || object.metadata.namespace + '/' + object.spec.?serviceAccountName.orValue('default') in variables.exempt
+      reason: Forbidden
+      messageExpression: >-
+        'Container ' + variables.refused[0] + ' has too many capabilities. Drop ALL, add at most NET_BIND_SERVICE, and do not set privileged.'
