@@ -117,6 +117,12 @@ trivy_operator:
   chart: oci://ghcr.io/aquasecurity/helm-charts/trivy-operator
   source: aquasecurity/trivy-operator v0.32.0, deploy/helm (July 2026)
 
+flagger:
+  preferred: 1.44.0
+  kubernetes: { from: "1.19" }
+  chart: oci://ghcr.io/fluxcd/charts/flagger
+  source: fluxcd/flagger v1.44.0, charts/flagger/Chart.yaml (kubeVersion)
+
 terraform:
   preferred: 1.11.4
   supported: { from: "1.11" }

@@ -2,11 +2,21 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../base
+  - services.yaml
+  - routes.yaml
+  - secrets.yaml
+images:
+  - name: ghcr.io/inferadb/engine
+    newTag: v1.2.3 # {"$imagepolicy": "flux-system:engine-release:tag"}
+  - name: ghcr.io/inferadb/control
+    newTag: v1.2.3 # {"$imagepolicy": "flux-system:control-release:tag"}
+  - name: ghcr.io/inferadb/dashboard
+    newTag: v1.2.3 # {"$imagepolicy": "flux-system:dashboard-release:tag"}
 patches:
   - target:
-      kind: ConfigMap
-      name: engine-config
+      kind: Deployment
+      name: inferadb-(engine|control|dashboard)
     patch: |
       - op: replace
-        path: /data/INFERADB__ENGINE__LOGGING
-        value: debug
+        path: /spec/template/spec/containers/0/resources/requests
+        value: { cpu: 10m, memory: 64Mi }

@@ -1,6 +1,22 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../base
+  - ../aws
+images:
+  - name: ghcr.io/inferadb/engine
+    newTag: v1.2.3 # {"$imagepolicy": "flux-system:engine-release:tag"}
+  - name: ghcr.io/inferadb/control
+    newTag: v1.2.3 # {"$imagepolicy": "flux-system:control-release:tag"}
+  - name: ghcr.io/inferadb/dashboard
+    newTag: v1.2.3 # {"$imagepolicy": "flux-system:dashboard-release:tag"}
 patches:
-  - path: engine.yaml
+  # With a target, because the standby role deletes the Deployment first.
+  - target:
+      kind: Deployment
+      name: inferadb-engine
+    patch: |
+      - op: replace
+        path: /spec/template/spec/containers/0/resources
+        value:
+          requests: { cpu: 500m, memory: 512Mi }
+          limits: { memory: 2Gi }

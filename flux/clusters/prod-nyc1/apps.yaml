@@ -14,12 +14,21 @@ spec:
     - name: database
   interval: 1h
   retryInterval: 1m
-  timeout: 10m
+  timeout: 20m # a canary release takes about ten minutes
   prune: true
   wait: true
   sourceRef:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system
+  healthCheckExprs:
+    # A Canary stays `Failed` after the change is reverted. It then has the promoted template again.
+    - apiVersion: flagger.app/v1beta1
+      kind: Canary
+      current: >-
+        status.phase in ['Initialized', 'Succeeded'] ||
+        status.phase == 'Failed' && status.?lastAppliedSpec.orValue('new') == status.?lastPromotedSpec.orValue('none')
+      failed: >-
+        status.phase == 'Failed' && status.?lastAppliedSpec.orValue('new') != status.?lastPromotedSpec.orValue('none')
   decryption:
     provider: sops
     secretRef:

@@ -3,58 +3,63 @@ kind: Deployment
 metadata:
   name: inferadb-engine
   namespace: inferadb
-  labels: &labels
+  labels:
     app.kubernetes.io/name: inferadb-engine
-    app.kubernetes.io/component: engine
-    app.kubernetes.io/part-of: inferadb
+    inferadb.com/storage: required
 spec:
-  # Data is in the pod's memory, so two replicas would answer differently.
-  replicas: 1
-  strategy:
-    type: Recreate # no second replica during updates either
-  revisionHistoryLimit: 5
-  selector:
+  selector: &self
     matchLabels:
       app.kubernetes.io/name: inferadb-engine
   template:
     metadata:
-      labels: *labels
+      labels:
+        app.kubernetes.io/name: inferadb-engine
+      annotations:
+        # Flagger updates the primary's autoscaler only when it promotes a changed template.
+        inferadb.com/replicas: ${ENGINE_REPLICAS_MIN} to ${ENGINE_REPLICAS_MAX}
     spec:
       serviceAccountName: inferadb-engine
-      automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 45 # the engine gives open requests 30
+      terminationGracePeriodSeconds: 90 # ends within the two minutes of a Spot interruption notice
       securityContext:
-        runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        seccompProfile:
-          type: RuntimeDefault
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
-          labelSelector: &self
-            matchLabels:
-              app.kubernetes.io/name: inferadb-engine
+          labelSelector: *self
+          matchLabelKeys: [pod-template-hash]
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: *self
+          matchLabelKeys: [pod-template-hash]
       containers:
         - name: engine
-          image: ghcr.io/inferadb/engine:v1.2.3 # {"$imagepolicy": "flux-system:engine"}
-          imagePullPolicy: IfNotPresent
-          envFrom:
-            - configMapRef:
-                name: engine-config
+          image: ghcr.io/inferadb/engine # each environment sets the tag
+          env:
+            - name: ENVIRONMENT
+              value: ${ENVIRONMENT}
+            - name: INFERADB__ENGINE__LISTEN__HTTP
+              value: 0.0.0.0:8080
+            - name: INFERADB__ENGINE__LISTEN__GRPC
+              value: 0.0.0.0:8081
+            - name: INFERADB__ENGINE__LISTEN__MESH
+              value: 0.0.0.0:8082
+            - name: INFERADB__ENGINE__MESH__URL
+              value: http://inferadb-control.inferadb:9092
+            - name: INFERADB__ENGINE__PEM
+              valueFrom:
+                secretKeyRef: { name: engine-identity, key: tls.key }
           ports:
             - name: http
               containerPort: 8080
             - name: grpc
               containerPort: 8081
-            - name: mesh # other engines and metrics
+            - name: mesh # public key and metrics
               containerPort: 8082
+          # The engine's own rate limit also counts probes, and allows each address one request in 16 seconds after a burst.
           startupProbe:
             httpGet:
               path: /startupz
@@ -65,12 +70,21 @@ spec:
             httpGet:
               path: /readyz
               port: http
-            periodSeconds: 5
+            periodSeconds: 20
+            timeoutSeconds: 3 # it waits a second for the database
+            failureThreshold: 2
           livenessProbe:
             httpGet:
               path: /livez
               port: http
-            periodSeconds: 10
+              httpHeaders:
+                - { name: X-Forwarded-For, value: 127.0.0.1 } # counted apart from the readiness probe
+            periodSeconds: 20
+            timeoutSeconds: 3
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 10 # until the gateway stops sending requests
           resources: # no CPU limit, which would throttle requests on an idle node
             requests:
               cpu: 100m

@@ -9,4 +9,4 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: inferadb-engine
+      app.kubernetes.io/component: engine

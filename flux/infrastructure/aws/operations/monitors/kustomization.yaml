@@ -4,6 +4,7 @@ kind: Kustomization
 resources:
   - cluster-autoscaler.yaml
   - ebs-csi-driver.yaml
+  - flagger.yaml
   - kubelet-serving-cert-approver.yaml
   - node-termination-handler.yaml
   - pod-identity-webhook.yaml

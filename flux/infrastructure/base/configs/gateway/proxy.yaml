@@ -18,6 +18,9 @@ metadata:
   name: public
   namespace: envoy-gateway-system
 spec:
+  telemetry:
+    metrics:
+      enablePerEndpointStats: true # Flagger judges canary pods by them
   shutdown:
     minDrainDuration: 10s # until every node has stopped sending new connections to the pod
     drainTimeout: 30s # the load balancer's deregistration delay

@@ -1,0 +1,39 @@
+apiVersion: flagger.app/v1beta1
+kind: Canary
+metadata:
+  name: inferadb-dashboard
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/component: dashboard
+spec:
+  targetRef:
+    apiVersion: apps/v1
+    kind: Deployment
+    name: inferadb-dashboard
+  autoscalerRef:
+    apiVersion: autoscaling/v2
+    kind: HorizontalPodAutoscaler
+    name: inferadb-dashboard
+  service:
+    port: 3000
+    match:
+      - uri: { prefix: / }
+  analysis:
+    # A page names scripts that only its own version has.
+    sessionAffinity:
+      cookieName: dashboard-canary
+      primaryCookieName: dashboard-primary
+      maxAge: 1800
+    metrics:
+      - name: error-percentage
+        templateRef:
+          name: error-percentage
+        interval: 2m
+        thresholdRange:
+          max: 1
+      - name: restarts
+        templateRef:
+          name: restarts
+        interval: 2m
+        thresholdRange:
+          max: 0

@@ -1,0 +1,68 @@
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata:
+  name: engine-identity
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/component: engine
+spec:
+  refreshInterval: 1h
+  secretStoreRef:
+    kind: ClusterSecretStore
+    name: ${SECRET_STORE}
+  data:
+    - secretKey: tls.key
+      remoteRef: { key: engine, property: private-key }
+---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata:
+  name: control-identity
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/component: control
+spec:
+  refreshInterval: 1h
+  secretStoreRef:
+    kind: ClusterSecretStore
+    name: ${SECRET_STORE}
+  data:
+    - secretKey: tls.key
+      remoteRef: { key: control, property: private-key }
+---
+# Encrypts keys in the database, so all regions need the same one, and it must never change.
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata:
+  name: control-master-key
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/component: control
+spec:
+  refreshInterval: 1h
+  secretStoreRef:
+    kind: ClusterSecretStore
+    name: ${SECRET_STORE}
+  data:
+    - secretKey: master.key
+      remoteRef: { key: control, property: master-key, decodingStrategy: Base64 }
+---
+apiVersion: external-secrets.io/v1
+kind: ExternalSecret
+metadata:
+  name: control-email
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/component: control
+spec:
+  refreshInterval: 1h
+  secretStoreRef:
+    kind: ClusterSecretStore
+    name: ${SECRET_STORE}
+  data:
+    - secretKey: host
+      remoteRef: { key: control, property: smtp-host }
+    - secretKey: username
+      remoteRef: { key: control, property: smtp-username }
+    - secretKey: password
+      remoteRef: { key: control, property: smtp-password }

@@ -1,0 +1,8 @@
+# Staging and production include this directory.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - namespace
+  - network-policies.yaml
+  - source.yaml
+  - helmrelease.yaml
