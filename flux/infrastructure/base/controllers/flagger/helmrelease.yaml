@@ -29,19 +29,34 @@ spec:
     namespace: inferadb
     noCrossNamespaceRefs: true
     selectorLabels: app.kubernetes.io/name
-    includeLabelPrefix: app.kubernetes.io # primary Deployments get the same labels
     podPriorityClassName: infrastructure
-    securityContext:
-      context:
-        runAsNonRoot: true
-        allowPrivilegeEscalation: false
-        capabilities:
-          drop: [ALL]
-        seccompProfile:
-          type: RuntimeDefault
     resources:
       requests:
         cpu: 10m
         memory: 64Mi
       limits:
         memory: 512Mi
+  postRenderers:
+    # The chart's defaults do not meet the Pod Security level `restricted`.
+    - kustomize:
+        patches:
+          - target:
+              kind: Deployment
+            patch: |
+              apiVersion: apps/v1
+              kind: Deployment
+              metadata:
+                name: flagger
+              spec:
+                template:
+                  spec:
+                    securityContext:
+                      runAsNonRoot: true
+                      seccompProfile:
+                        type: RuntimeDefault
+                    containers:
+                      - name: flagger
+                        securityContext:
+                          allowPrivilegeEscalation: false
+                          capabilities:
+                            drop: [ALL]

@@ -32,3 +32,26 @@ spec:
       ports:
         - port: 9090
           protocol: TCP
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: allow-queries-from-flagger
+  namespace: monitoring
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: prometheus
+  policyTypes:
+    - Ingress
+  ingress:
+    - from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: flagger-system
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: flagger
+      ports:
+        - port: 9090
+          protocol: TCP
