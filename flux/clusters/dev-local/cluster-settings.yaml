@@ -13,6 +13,7 @@ metadata:
 data:
   CLUSTER_NAME: "dev-local"
   DATABASE_ROLE: "active"
+  ACTIVE_REGION_DNS: "10.205.0.10"
   ENVIRONMENT: "dev"
   REGION: "local"
   PROVIDER_TYPE: "docker"

@@ -13,6 +13,7 @@ metadata:
 data:
   CLUSTER_NAME: "prod-nyc1"
   DATABASE_ROLE: "active"
+  ACTIVE_REGION_DNS: "10.210.0.10"
   ENVIRONMENT: "production"
   REGION: "nyc1"
   PROVIDER_TYPE: "aws"

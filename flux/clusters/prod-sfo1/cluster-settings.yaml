@@ -13,6 +13,7 @@ metadata:
 data:
   CLUSTER_NAME: "prod-sfo1"
   DATABASE_ROLE: "standby"
+  ACTIVE_REGION_DNS: "10.210.0.10"
   ENVIRONMENT: "production"
   REGION: "sfo1"
   PROVIDER_TYPE: "aws"

@@ -13,6 +13,7 @@ metadata:
 data:
   CLUSTER_NAME: "staging-nyc1"
   DATABASE_ROLE: "active"
+  ACTIVE_REGION_DNS: "10.230.0.10"
   ENVIRONMENT: "staging"
   REGION: "nyc1"
   PROVIDER_TYPE: "aws"

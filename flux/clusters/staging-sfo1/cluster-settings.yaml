@@ -13,6 +13,7 @@ metadata:
 data:
   CLUSTER_NAME: "staging-sfo1"
   DATABASE_ROLE: "standby"
+  ACTIVE_REGION_DNS: "10.230.0.10"
   ENVIRONMENT: "staging"
   REGION: "sfo1"
   PROVIDER_TYPE: "aws"

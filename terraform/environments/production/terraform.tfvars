@@ -18,7 +18,6 @@ dns_zone   = "inferadb.com"
 dns_record = "api"
 
 control_plane = { count = 3, machine_type = "medium" }
-# FoundationDB is not installed yet. docs/cost-estimation.md says how to save the costs of the pool `database` until then.
 worker_pools = {
   general  = { count = 3, machine_type = "medium" }
   database = { count = 9, machine_type = "large", disk_size = 100, taints = ["dedicated=database:NoSchedule"] }

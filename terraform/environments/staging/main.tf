@@ -1,6 +1,9 @@
 locals {
   patches = "${path.module}/../../../talos/patches"
 
+  # Independent of `failover`, so that a promotion changes no DNS record.
+  active_region = try(coalesce(concat([var.active_region], [for name, region in var.regions : name if region.failover != "SECONDARY"], keys(var.regions))...), null)
+
   # One name for all regions. It points to the secondary while the primary is unhealthy.
   dns = {
     for name, region in var.regions : name => {
@@ -98,6 +101,7 @@ module "stack" {
     file("${local.patches}/production/talos-api-access.yaml"),
   ]
 
+  active_region       = { name = local.active_region, service_cidr = var.regions[local.active_region].service_cidr }
   settings            = var.settings
   deletion_protection = var.deletion_protection
 }

@@ -192,6 +192,17 @@ variable "kubernetes_version" {
   type        = string
 }
 
+variable "active_region" {
+  description = "Region whose database accepts writes. Defaults to the region that is not `SECONDARY`. It only affects `cluster_settings`: see docs/runbooks/region-failover.md."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.active_region == null ? true : contains(keys(var.regions), var.active_region)
+    error_message = "`active_region` must be one of `regions`."
+  }
+}
+
 variable "settings" {
   description = "Settings of the environment for the output `cluster_settings`, in addition to those that Terraform derives."
   type        = map(string)

@@ -89,7 +89,8 @@ output "cluster_settings" {
     var.settings,
     {
       CLUSTER_NAME        = var.cluster_name
-      CLUSTER_ROLE        = lower(coalesce(try(var.dns.failover, null), "PRIMARY"))
+      DATABASE_ROLE       = try(var.active_region.name, var.region.name) == var.region.name ? "active" : "standby"
+      ACTIVE_REGION_DNS   = cidrhost(try(var.active_region.service_cidr, var.service_cidr), 10) # Talos' address for CoreDNS
       ENVIRONMENT         = var.environment
       REGION              = var.region.name
       PROVIDER_TYPE       = var.region.provider_type

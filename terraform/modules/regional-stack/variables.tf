@@ -370,6 +370,12 @@ variable "restore_from" {
 # General
 ################################################################################
 
+variable "active_region" {
+  description = "Name and service CIDR block of the region whose database accepts writes. All other regions are standbys. Defaults to this region. It only affects `cluster_settings`."
+  type        = object({ name = string, service_cidr = string })
+  default     = null
+}
+
 variable "settings" {
   description = "Settings of the environment for `cluster_settings`, in addition to those that Terraform derives. All names are required."
   type        = map(string)

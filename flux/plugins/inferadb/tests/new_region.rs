@@ -142,7 +142,8 @@ fn adds_a_region_that_builds_and_validates() {
     let settings = settings(&repo, "staging-lon1");
     for (key, value) in [
         ("CLUSTER_NAME", "staging-lon1"),
-        ("CLUSTER_ROLE", "secondary"),
+        ("DATABASE_ROLE", "standby"),
+        ("ACTIVE_REGION_DNS", "10.230.0.10"),
         ("PROVIDER_REGION", "eu-west-2"),
         ("ZONES", "eu-west-2a,eu-west-2b,eu-west-2c"),
         ("POD_CIDR", "10.150.0.0/16"),

@@ -13,17 +13,12 @@ use crate::yaml::{self, Node};
 const MAX_BUCKET_NAME: usize = 63;
 
 /// Returns the settings of the new cluster. After an apply, Terraform's output `cluster_settings` has the same.
-pub(super) fn settings(
-    template: &ClusterSettings,
-    region: &Region,
-    cidr_blocks: &CidrBlocks,
-    role: &str,
-) -> Result<Vec<(String, String)>> {
+pub(super) fn settings(template: &ClusterSettings, region: &Region, cidr_blocks: &CidrBlocks) -> Result<Vec<(String, String)>> {
     let bucket = backup_bucket(template, region)?;
     let mut settings = template.values.clone();
     for (key, value) in [
         ("CLUSTER_NAME", template.cluster_in(&region.name)?),
-        ("CLUSTER_ROLE", role.to_lowercase()),
+        ("DATABASE_ROLE", "standby".to_owned()),
         ("REGION", region.name.clone()),
         ("PROVIDER_TYPE", region.provider.to_owned()),
         ("PROVIDER_REGION", region.provider_region.clone()),

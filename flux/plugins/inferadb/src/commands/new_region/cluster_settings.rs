@@ -12,7 +12,7 @@ const MAX_CLUSTER_NAME: usize = 32;
 /// Settings that differ between the regions of an environment.
 const REGIONAL_SETTINGS: [&str; 11] = [
     "CLUSTER_NAME",
-    "CLUSTER_ROLE",
+    "DATABASE_ROLE",
     "REGION",
     "PROVIDER_TYPE",
     "PROVIDER_REGION",
@@ -105,12 +105,12 @@ pub(super) fn text_values(data: &Node) -> Vec<(String, String)> {
     }
 }
 
-/// Returns the cluster whose settings a new cluster of the environment copies: the primary, or else the first one.
+/// Returns the cluster whose settings a new cluster of the environment copies: the active one, or else the first one.
 pub(super) fn find_template<'c>(clusters: &'c [ClusterSettings], environment: &str) -> Result<&'c ClusterSettings> {
     let clusters: Vec<&ClusterSettings> =
         clusters.iter().filter(|cluster| cluster.get("ENVIRONMENT") == Some(environment)).collect();
-    let primary = clusters.iter().find(|cluster| cluster.get("CLUSTER_ROLE") == Some("primary"));
-    let Some(template) = primary.or(clusters.first()) else {
+    let active = clusters.iter().find(|cluster| cluster.get("DATABASE_ROLE") == Some("active"));
+    let Some(template) = active.or(clusters.first()) else {
         return Err(RegionError::NoCluster { environment: environment.to_owned() }.into());
     };
     for other in &clusters {

@@ -84,7 +84,7 @@ impl Environment {
     }
 
     /// Returns the role of a new region in the environment's DNS failover.
-    pub(super) fn failover_role(&self) -> Result<&'static str> {
+    fn failover_role(&self) -> Result<&'static str> {
         Ok(if self.regions()?.is_empty() { "PRIMARY" } else { "SECONDARY" })
     }
 

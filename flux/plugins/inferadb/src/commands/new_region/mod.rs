@@ -42,7 +42,7 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
     check_is_new(&root, name, &environment, &cluster_folder)?;
     let region = Region::new(args, &root, &tree, template)?;
     let cidr_blocks = cidr_blocks::choose(args, &cidr_blocks::find_used(&root, &clusters)?)?;
-    let settings = cluster::settings(template, &region, &cidr_blocks, environment.failover_role()?)?;
+    let settings = cluster::settings(template, &region, &cidr_blocks)?;
 
     let mut changes = Changes::new(&root);
     region.add_files(&mut changes);
