@@ -108,7 +108,7 @@ lint-terraform: $(TFLINT)
 	@cd terraform && $(CURDIR)/$(TFLINT) --recursive --config "$$PWD/.tflint.hcl" --minimum-failure-severity=notice
 
 lint-shell:
-	@if command -v shellcheck >/dev/null; then shellcheck -x scripts/*.sh flux/components/*/*.sh acceptance-tests/engine/*.sh acceptance-tests/tests/flux_tree/fake/* .ci/run; \
+	@if command -v shellcheck >/dev/null; then shellcheck -x scripts/*.sh flux/components/*/*.sh flux/components/*/script/*.sh flux/database/scripts/*.sh acceptance-tests/engine/*.sh acceptance-tests/tests/flux_tree/fake/* .ci/run; \
 	  else echo "skipped: shellcheck: it is not installed (Debian and Ubuntu: apt-get install shellcheck)"; fi
 
 lint-workflows: $(ACTIONLINT)

@@ -204,6 +204,16 @@ pod_identity_webhook:
   preferred: v0.6.17
   source: aws/amazon-eks-pod-identity-webhook v0.6.17; .github/workflows/build.yaml names the image (May 2026)
 
+# Odd patch versions need a CPU with AVX.
+foundationdb:
+  preferred: 7.3.79
+  source: apple/foundationdb 7.3.79; packaging/docker/Dockerfile builds the image fdb-kubernetes-monitor
+
+fdb_operator:
+  preferred: v2.33.0
+  chart: https://github.com/FoundationDB/fdb-kubernetes-operator
+  source: FoundationDB/fdb-kubernetes-operator v2.33.0, charts/fdb-operator with the chart version 0.3.0 (July 2026)
+
 # Refreshes the credentials of FoundationDB backups.
 aws_cli:
   preferred: 2.36.7

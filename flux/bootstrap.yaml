@@ -14,3 +14,10 @@ metadata:
   namespace: flux-system
 stringData:
   PAGERDUTY_ROUTING_KEY: example
+---
+# FoundationDB's operator writes the cluster file into it.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: inferadb-fdb-config
+  namespace: inferadb

@@ -3,6 +3,8 @@
 ipam:
   mode: kubernetes # each node gets a pod CIDR from the cluster's `pod_cidr`
 kubeProxyReplacement: true
+socketLB:
+  hostNamespaceOnly: true # also translates Service addresses in packets that a Tailscale Connector forwards
 k8sServiceHost: localhost # KubePrism, Talos' local load balancer for the Kubernetes API
 k8sServicePort: 7445
 

@@ -19,7 +19,7 @@ use crate::tree::{files, read, yaml};
 const COMPONENT: &str = "flux/components/fdb-backup-credentials";
 const LIMIT: Duration = Duration::from_mins(1);
 
-const OVERLAY: &str = "resources: [workloads.yaml]\ncomponents: [../component]\n";
+const OVERLAY: &str = "resources: [workloads.yaml, ../component/script]\ncomponents: [../component]\n";
 const WORKLOADS: &str = r#"
 apiVersion: apps.foundationdb.org/v1beta2
 kind: FoundationDBBackup
@@ -28,8 +28,8 @@ spec:
   podTemplateSpec:
     spec:
       initContainers: [{name: foundationdb-kubernetes-init}]
-      containers: [{name: foundationdb, env: [{name: FDB_TLS_CA_FILE, value: /tls/ca.crt}]}]
-      volumes: [{name: tls, emptyDir: {}}]
+      containers: [{name: foundationdb, env: [{name: FDB_TLS_KEY_FILE, value: /tls/tls.key}]}]
+      volumes: [{name: fdb-tls, emptyDir: {}}]
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -66,15 +66,17 @@ fn adds_the_sidecar_to_labelled_workloads() {
     assert_eq!(objects.len(), 5, "three workloads, the service account and the script");
 
     let agents = &object("agents")["spec"]["podTemplateSpec"];
-    assert_eq!(names(&agents["spec"]["initContainers"]), ["foundationdb-kubernetes-init", "backup-credentials"]);
-    assert_eq!(names(&agents["spec"]["containers"][0]["env"]), ["FDB_TLS_CA_FILE", "FDB_BLOB_CREDENTIALS"]);
-    assert_eq!(names(&agents["spec"]["volumes"]), ["tls", "backup-credentials", "refresh-script"]);
+    assert_eq!(names(&agents["spec"]["initContainers"]), ["foundationdb-kubernetes-init", "backup-credentials", "ca-bundle"]);
+    let variables = ["FDB_TLS_KEY_FILE", "FDB_BLOB_CREDENTIALS", "FDB_TLS_CA_FILE", "FDB_TLS_VERIFY_PEERS"];
+    assert_eq!(names(&agents["spec"]["containers"][0]["env"]), variables);
+    assert_eq!(names(&agents["spec"]["volumes"]), ["fdb-tls", "backup-credentials", "refresh-script"]);
     for pod in [agents, &object("expire")["spec"]["jobTemplate"]["spec"]["template"]] {
         assert_eq!(pod["metadata"]["labels"], json!({"inferadb.com/iam-role": "required"}));
         assert_eq!(pod["spec"]["serviceAccountName"], "fdb-backup");
-        let (sidecar, main) = (pod["spec"]["initContainers"].as_array().unwrap().last().unwrap(), &pod["spec"]["containers"][0]);
+        let (sidecar, main) =
+            (pod["spec"]["initContainers"].as_array().unwrap().iter().nth_back(1).unwrap(), &pod["spec"]["containers"][0]);
         assert_eq!(sidecar["env"][0]["value"], backup_url());
-        assert_eq!(Some(&sidecar["env"][1]), main["env"].as_array().unwrap().last(), "both use the same file");
+        assert!(main["env"].as_array().unwrap().contains(&sidecar["env"][1]), "both use the same file");
         assert_eq!(sidecar["volumeMounts"][0]["mountPath"], main["volumeMounts"][0]["mountPath"]);
     }
     let other = &object("other")["spec"]["jobTemplate"]["spec"]["template"];
@@ -82,7 +84,7 @@ fn adds_the_sidecar_to_labelled_workloads() {
     let role = &object("fdb-backup")["metadata"]["annotations"]["eks.amazonaws.com/role-arn"];
     assert!(role.as_str().unwrap().ends_with(":role/production-nyc1-fdb-backup"), "{role}");
     let script = &object("backup-credentials-script")["data"]["refresh.sh"];
-    assert_eq!(*script, read(&format!("{COMPONENT}/refresh.sh")), "Flux must not substitute its variables");
+    assert_eq!(*script, read(&format!("{COMPONENT}/script/refresh.sh")), "Flux must not substitute its variables");
 }
 
 fn backup_url() -> String {
@@ -92,7 +94,7 @@ fn backup_url() -> String {
 fn sidecar(directory: &Path, refresh_seconds: &str) -> Command {
     let fake = repository().join("acceptance-tests/tests/flux_tree/fake");
     let mut bash = Command::new("bash");
-    bash.arg(repository().join(COMPONENT).join("refresh.sh"))
+    bash.arg(repository().join(COMPONENT).join("script/refresh.sh"))
         .env("PATH", format!("{}:{}", fake.display(), std::env::var("PATH").unwrap()))
         .env("AWS_ROLE_ARN", "arn:aws:iam::123456789012:role/backup")
         .env("AWS_WEB_IDENTITY_TOKEN_FILE", directory.join("token"))

@@ -16,7 +16,17 @@ spec:
   retryInterval: 1m
   timeout: 20m
   prune: true
-  wait: true
+  # Only the database itself: a problem with backups or replication has alerts, and must not block `apps`.
+  healthChecks:
+    - apiVersion: apps.foundationdb.org/v1beta2
+      kind: FoundationDBCluster
+      name: inferadb-fdb
+      namespace: inferadb
+  healthCheckExprs:
+    # It has no conditions. Do not wait for `generations.reconciled`: during an upgrade, the operator waits for the clients in `apps`.
+    - apiVersion: apps.foundationdb.org/v1beta2
+      kind: FoundationDBCluster
+      current: has(status.health) && has(status.health.available) && status.health.available
   sourceRef:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system

@@ -4,15 +4,6 @@ kind: Component
 resources:
   - service-account.yaml
   - pod.yaml
-configMapGenerator:
-  - name: backup-credentials-script
-    namespace: inferadb
-    files:
-      - refresh.sh
-    options:
-      disableNameSuffixHash: true # kustomize does not update references in custom resources
-      annotations:
-        kustomize.toolkit.fluxcd.io/substitute: disabled
 # Copies each part of pod.yaml into the pod templates. A patch would replace the lists of a custom resource instead of merging them.
 replacements:
   - source: {kind: PodTemplate, name: backup-credentials, fieldPath: "template.metadata.labels.[inferadb.com/iam-role]"}
@@ -70,4 +61,28 @@ replacements:
         options: {create: true}
       - select: {kind: CronJob, labelSelector: inferadb.com/backup-credentials=true}
         fieldPaths: ["spec.jobTemplate.spec.template.spec.containers.[name=foundationdb].volumeMounts.[name=backup-credentials]"]
+        options: {create: true}
+  - source: {kind: PodTemplate, name: backup-credentials, fieldPath: "template.spec.initContainers.[name=ca-bundle]"}
+    targets:
+      - select: {kind: FoundationDBBackup, labelSelector: inferadb.com/backup-credentials=true}
+        fieldPaths: ["spec.podTemplateSpec.spec.initContainers.[name=ca-bundle]"]
+        options: {create: true}
+      - select: {kind: CronJob, labelSelector: inferadb.com/backup-credentials=true}
+        fieldPaths: ["spec.jobTemplate.spec.template.spec.initContainers.[name=ca-bundle]"]
+        options: {create: true}
+  - source: {kind: PodTemplate, name: backup-credentials, fieldPath: "template.spec.containers.[name=foundationdb].env.[name=FDB_TLS_CA_FILE]"}
+    targets:
+      - select: {kind: FoundationDBBackup, labelSelector: inferadb.com/backup-credentials=true}
+        fieldPaths: ["spec.podTemplateSpec.spec.containers.[name=foundationdb].env.[name=FDB_TLS_CA_FILE]"]
+        options: {create: true}
+      - select: {kind: CronJob, labelSelector: inferadb.com/backup-credentials=true}
+        fieldPaths: ["spec.jobTemplate.spec.template.spec.containers.[name=foundationdb].env.[name=FDB_TLS_CA_FILE]"]
+        options: {create: true}
+  - source: {kind: PodTemplate, name: backup-credentials, fieldPath: "template.spec.containers.[name=foundationdb].env.[name=FDB_TLS_VERIFY_PEERS]"}
+    targets:
+      - select: {kind: FoundationDBBackup, labelSelector: inferadb.com/backup-credentials=true}
+        fieldPaths: ["spec.podTemplateSpec.spec.containers.[name=foundationdb].env.[name=FDB_TLS_VERIFY_PEERS]"]
+        options: {create: true}
+      - select: {kind: CronJob, labelSelector: inferadb.com/backup-credentials=true}
+        fieldPaths: ["spec.jobTemplate.spec.template.spec.containers.[name=foundationdb].env.[name=FDB_TLS_VERIFY_PEERS]"]
         options: {create: true}

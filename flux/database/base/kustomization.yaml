@@ -1,3 +1,14 @@
+# The database of one region: ../README.md
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: []
+namespace: inferadb
+resources:
+  - ../scripts
+  - alerts.yaml
+  - certificates.yaml
+  - cluster.yaml
+  - network-policies.yaml
+  - pod-monitors.yaml
+  - rbac.yaml
+  - region-gate.yaml
+  - status.yaml

@@ -1,4 +1,9 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../base
+  - ../aws
+patches:
+  - path: cluster.yaml
+    target:
+      kind: FoundationDBCluster
+  - path: region-gate.yaml

@@ -99,6 +99,7 @@ cluster:
           kube-proxy-replacement-healthz-bind-address: ""
           enable-no-service-endpoints-routable: "true"
           bpf-lb-sock: "false"
+          bpf-lb-sock-hostns-only: "true"
           enable-health-check-nodeport: "true"
           enable-dynamic-source-lookup-nodeport: "false"
           enable-health-check-loadbalancer-ip: "false"

@@ -24,6 +24,11 @@ spec:
             path:
               type: ReplaceFullPath
               replaceFullPath: /readyz
+        - type: ResponseHeaderModifier # tells the gate of each region who serves the public name: flux/database/README.md
+          responseHeaderModifier:
+            set:
+              - name: inferadb-region
+                value: ${REGION}
       backendRefs:
         - name: inferadb-engine
           port: 8080

@@ -5,7 +5,7 @@ metadata:
   name: ${SECRET_STORE}
 spec:
   conditions:
-    - namespaces: [etcd-snapshots, flux-system, inferadb, monitoring, tailscale]
+    - namespaces: [cert-manager, etcd-snapshots, fdb-dr, flux-system, inferadb, monitoring, tailscale]
   provider:
     aws:
       service: SecretsManager

@@ -10,3 +10,4 @@ patches:
   - path: gateway.yaml
 components:
   - ../../base/configs/kyverno/deny
+  - ../../aws/foundationdb-operator

@@ -7,3 +7,4 @@ resources:
   - ../../aws/configs
 components:
   - ../../base/configs/kyverno/deny
+  - ../../aws/foundationdb-operator

@@ -1,0 +1,7 @@
+# inferadb/control, crates/inferadb-control-config/src/lib.rs
+- op: add
+  path: /spec/template/spec/containers/0/env/-
+  value: { name: INFERADB__CONTROL__STORAGE, value: foundationdb }
+- op: add
+  path: /spec/template/spec/containers/0/env/-
+  value: { name: INFERADB__CONTROL__FOUNDATIONDB__CLUSTER_FILE, value: /var/run/fdb/cluster-file }

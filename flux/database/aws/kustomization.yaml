@@ -1,0 +1,18 @@
+# What staging and production add: dedicated nodes, backups, and the route that standby regions use.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../base
+  - alerts.yaml
+  - backup.yaml
+  - backup-expiry.yaml
+  - backup-network-policies.yaml
+  - disruption-budgets.yaml
+  - region-gate-access.yaml
+  - replication-source.yaml
+  - restore-test.yaml
+components:
+  - ../../components/fdb-backup-credentials
+patches:
+  - path: cluster.yaml
+  - path: region-gate.yaml

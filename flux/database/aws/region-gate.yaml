@@ -1,0 +1,16 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: region-gate
+  namespace: inferadb
+spec:
+  replicas: 2
+  template:
+    spec:
+      containers:
+        - name: gate
+          env:
+            - name: PUBLIC_URL
+              value: https://${DNS_RECORD}.${DNS_ZONE}/healthz
+            - name: INTERNET_URLS # if none of them answers either, this region is cut off
+              value: https://sts.${PROVIDER_REGION}.amazonaws.com https://github.com

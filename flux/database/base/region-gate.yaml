@@ -1,0 +1,104 @@
+# Tells clients whether another region serves the public name. If so, they are not ready, whatever DATABASE_ROLE says: ../README.md
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: region-gate
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/name: region-gate
+    app.kubernetes.io/component: database
+    app.kubernetes.io/part-of: inferadb
+spec:
+  replicas: 1
+  revisionHistoryLimit: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: region-gate
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: region-gate
+        app.kubernetes.io/component: database
+        app.kubernetes.io/part-of: inferadb
+    spec:
+      automountServiceAccountToken: false
+      priorityClassName: service
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 4059
+        runAsGroup: 4059
+        fsGroup: 4059
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: region-gate
+      containers:
+        - name: gate
+          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
+          command: [tini, -g, --, bash, /scripts/every.sh, "5", /scripts/region-gate.sh, /public]
+          env:
+            - name: REGION
+              value: ${REGION}
+          resources:
+            requests:
+              cpu: 5m
+              memory: 16Mi
+            limits:
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: public, mountPath: /public }
+        - name: http
+          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
+          command: [tini, -g, --, ncat, --listen, --keep-open, "8080", --exec, /bin/bash /scripts/serve.sh /public]
+          ports:
+            - name: http
+              containerPort: 8080
+          readinessProbe:
+            httpGet:
+              path: /state
+              port: http
+            periodSeconds: 5
+          resources:
+            requests:
+              cpu: 5m
+              memory: 16Mi
+            limits:
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: public, mountPath: /public, readOnly: true }
+      volumes:
+        - name: scripts
+          configMap:
+            name: fdb-scripts
+        - name: public
+          emptyDir: { medium: Memory, sizeLimit: 1Mi } # empty again after a reboot
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: region-gate
+  namespace: inferadb
+spec:
+  selector:
+    app.kubernetes.io/name: region-gate
+  ports:
+    - name: http
+      port: 8080
+      targetPort: http

@@ -1,0 +1,119 @@
+# Serves the database's status as metrics, which the operator does not do for backups and replication, and the cluster file for standbys.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: fdb-status
+  namespace: inferadb
+  labels:
+    app.kubernetes.io/name: fdb-status
+    app.kubernetes.io/component: database
+    app.kubernetes.io/part-of: inferadb
+spec:
+  replicas: 1
+  revisionHistoryLimit: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: fdb-status
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: fdb-status
+        app.kubernetes.io/component: database
+        app.kubernetes.io/part-of: inferadb
+    spec:
+      automountServiceAccountToken: false
+      priorityClassName: service
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 4059
+        runAsGroup: 4059
+        fsGroup: 4059
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: foundationdb
+          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
+          command: [tini, -g, --, bash, /scripts/every.sh, "30", /scripts/status.sh, /public]
+          env:
+            - name: FDB_CLUSTER_FILE
+              value: /var/run/fdb/cluster-file
+            - name: FDB_NETWORK_OPTION_TRACE_LOG_GROUP
+              value: fdb-tools
+            - name: FDB_TLS_CERTIFICATE_FILE
+              value: /var/run/fdb-tls/tls.crt
+            - name: FDB_TLS_KEY_FILE
+              value: /var/run/fdb-tls/tls.key
+            - name: FDB_TLS_CA_FILE
+              value: /var/run/fdb-tls/ca.crt
+            - name: FDB_TLS_VERIFY_PEERS
+              value: S.CN=fdb-server
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+            limits:
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: public, mountPath: /public }
+            - { name: fdb-cluster-file, mountPath: /var/run/fdb, readOnly: true }
+            - { name: fdb-tls, mountPath: /var/run/fdb-tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+        - name: http
+          image: docker.io/foundationdb/fdb-kubernetes-monitor:7.3.79
+          command: [tini, -g, --, ncat, --listen, --keep-open, "8080", --exec, /bin/bash /scripts/serve.sh /public]
+          ports:
+            - name: http
+              containerPort: 8080
+          readinessProbe:
+            httpGet:
+              path: /metrics
+              port: http
+            periodSeconds: 5
+          resources:
+            requests:
+              cpu: 5m
+              memory: 16Mi
+            limits:
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: scripts, mountPath: /scripts, readOnly: true }
+            - { name: public, mountPath: /public, readOnly: true }
+      volumes:
+        - name: scripts
+          configMap:
+            name: fdb-scripts
+        - name: public
+          emptyDir: { medium: Memory, sizeLimit: 1Mi }
+        - name: tmp
+          emptyDir: { sizeLimit: 64Mi }
+        - name: fdb-cluster-file
+          configMap:
+            name: inferadb-fdb-config # written by the operator
+        - name: fdb-tls
+          secret:
+            secretName: fdb-tools-tls
+---
+# Headless, so that its name resolves to a pod's address, to which a standby has a route.
+apiVersion: v1
+kind: Service
+metadata:
+  name: fdb-status
+  namespace: inferadb
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: fdb-status
+  ports:
+    - name: http
+      port: 8080

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Runs dr_agent, and restarts it when a cluster file changes: it reads them only once. It exits if the agent does.
+# Usage: dr-agent.sh SOURCE_FILE DESTINATION_FILE
+set -euo pipefail
+pause=${CHECK_SECONDS:-5}
+
+until [ -s "$1" ] && [ -s "$2" ]; do sleep "$pause"; done
+
+trap 'kill "${agent:-}" 2>/dev/null || true' EXIT
+while true; do
+  started_with=$(cat "$1" "$2")
+  dr_agent --source "$1" --destination "$2" &
+  agent=$!
+  while [ "$(cat "$1" "$2")" = "$started_with" ]; do
+    if ! kill -0 "$agent" 2>/dev/null; then
+      echo 'dr_agent has exited.' >&2
+      exit 1
+    fi
+    sleep "$pause"
+  done
+  echo 'A cluster file has changed. Restarting dr_agent.'
+  kill "$agent"
+  wait "$agent" || true
+done

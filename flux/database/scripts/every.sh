@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# Runs a script again and again, also after it has failed.
+# Usage: every.sh SECONDS SCRIPT [ARGUMENT...]
+set -euo pipefail
+
+while true; do
+  bash "${@:2}" || echo "$2 failed with exit code $?." >&2
+  sleep "$1"
+done

@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# Restores the backup into an empty database on loopback, and compares it with the live database, which it only reads.
+# Usage: restore-test.sh SCRATCH_DIRECTORY
+set -euo pipefail
+# shellcheck source=flux/database/scripts/compare.sh
+source "$(dirname "$0")/compare.sh"
+
+work=$(mktemp -d "$1/restore-XXXXXX")
+processes=()
+clean_up() {
+  local result=$?
+  kill "${processes[@]}" 2>/dev/null || true
+  wait
+  rm -rf "$work"
+  echo "fdb_restore_test_success $((result == 0))"
+}
+trap clean_up EXIT
+trap 'exit 143' TERM
+
+sample_original "$FDB_CLUSTER_FILE" "$work/before"
+version=$(fdbcli -C "$FDB_CLUSTER_FILE" --timeout 60 --exec 'option on READ_LOCK_AWARE; getversion' | grep -E '^[0-9]+$')
+sample_original "$FDB_CLUSTER_FILE" "$work/after"
+
+is_restorable() {
+  fdbcli -C "$FDB_CLUSTER_FILE" --timeout 60 --exec 'status json' | sed -n '/^{/,/^}/p' |
+    jq --argjson version "$version" '.cluster.layers.backup.tags.default.last_restorable_version >= $version' | grep -qx true
+}
+wait_until "the backup includes version $version" is_restorable
+
+empty=$work/empty.cluster
+echo 'restore:test@127.0.0.1:4689' >"$empty"
+mkdir "$work/data" "$work/logs"
+fdbserver --cluster-file "$empty" --public-address 127.0.0.1:4689 --datadir "$work/data" --logdir "$work/logs" \
+  --memory 4GiB --cache-memory 512MiB &
+processes+=($!)
+fdbcli -C "$empty" --timeout 120 --exec 'configure new single ssd-2'
+backup_agent -C "$empty" &
+processes+=($!)
+
+fdbrestore start --dest-cluster-file "$empty" -r "$FDB_BACKUP_URL" --version "$version" --waitfordone
+sample_copy "$empty" "$work/restored"
+compare_samples "$work/before" "$work/after" "$work/restored"
