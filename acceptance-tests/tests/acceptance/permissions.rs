@@ -29,10 +29,19 @@ in_network = ec2.describe_security_groups(Filters=[{"Name": "vpc-id", "Values": 
 default = [group["GroupId"] for group in in_network if group["GroupName"] == "default"]
 elb.set_security_groups(LoadBalancerArn=arn, SecurityGroups=balancer["SecurityGroups"] + default)
 elb.modify_target_group(TargetGroupArn=groups[30080]["TargetGroupArn"], HealthCheckPort="1234")
+elb.modify_target_group_attributes(TargetGroupArn=groups[30443]["TargetGroupArn"], Attributes=[{"Key": "proxy_protocol_v2.enabled", "Value": "false"}])
 [http] = [listener for listener in elb.describe_listeners(LoadBalancerArn=arn)["Listeners"] if listener["Port"] == 80]
 forward = {"Type": "forward", "TargetGroupArn": groups[30443]["TargetGroupArn"]}
 elb.modify_listener(ListenerArn=http["ListenerArn"], DefaultActions=[forward])
 ec2.stop_instances(InstanceIds=["WORKER"])
+"#;
+
+/// Prints the ports of the target groups that send the PROXY protocol.
+const PRINT_PROXY_PORTS: &str = r#"
+elb = boto3.client("elbv2")
+attributes = lambda group: elb.describe_target_group_attributes(TargetGroupArn=group["TargetGroupArn"])["Attributes"]
+enabled = {"Key": "proxy_protocol_v2.enabled", "Value": "true"}
+print(sorted(group["Port"] for group in elb.describe_target_groups()["TargetGroups"] if enabled in attributes(group)))
 "#;
 
 /// Removes a route table from the endpoint for S3. moto does not delete its route.
@@ -117,13 +126,14 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
         let tags = format!("tags = {{ {tag} = \"1\" }}");
         small(&world, &format!("cloud_integration = false\ningress = {ingress}\n{tags}"))
             .with_cluster(|it| it.control_plane_extra = format!("disk_type = \"{disk_type}\""))
-            .with(|it| it.region_extra = tags)
+            .with(|it| it.region_extra = format!("{tags}\ningress_proxy_protocol = true"))
     };
     let workspace = world.workspace(Kind::Terraform, &public("old", true, "gp2"));
     allow_only(&world, &[NETWORKS]);
     workspace.apply().await.unwrap().succeeds();
     change_worker(&world, &workspace, CHANGE_INGRESS).await;
     apply(&workspace, &public("new", false, "gp3")).await;
+    assert_eq!(world.run_boto3(PRINT_PROXY_PORTS).await, "[30080, 30443]");
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
     // The provider then looks for network interfaces that block the deletion.
@@ -135,7 +145,8 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     let private = |single: bool, path: &str| {
         let network = format!("topology = \"private\"\npublic_ingress = true\n{ZONES}\nsingle_nat_gateway = {single}");
         let dns = format!("dns {{\nzone = \"inferadb.com\"\nfailover = \"PRIMARY\"\nhealth_check {{\npath = \"{path}\"\n}}\n}}");
-        Configuration::region(world.cidr()).with(|it| it.region_extra = format!("{network}\n{dns}"))
+        Configuration::region(world.cidr())
+            .with(|it| it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}"))
     };
     let workspace = world.workspace(Kind::OpenTofu, &private(false, "/old"));
     allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
@@ -143,6 +154,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     world.run_boto3(&[CHANGE_ENDPOINT, CHANGE_ASSOCIATIONS].concat()).await;
     apply(&workspace, &private(true, "/new")).await;
     assert_eq!(world.run_boto3(COUNT_ASSOCIATIONS).await, "[1, 1, 2]");
+    assert_eq!(world.run_boto3(PRINT_PROXY_PORTS).await, "[30080, 30443]");
     workspace.destroy().await.unwrap().succeeds();
     for policy in [NETWORKS, PRIVATE, DNS] {
         assert_calls_equal(&world, policy);

@@ -8,6 +8,13 @@ use sandbox::ledger::{Fault, Injection, Matcher};
 use crate::configuration::Configuration;
 use crate::world::{self, World};
 
+/// Enables the PROXY protocol for HTTPS only.
+const ENABLE_PROXY_PROTOCOL: &str = r#"
+elb = boto3.client("elbv2")
+[arn] = [group["TargetGroupArn"] for group in elb.describe_target_groups()["TargetGroups"] if group["Port"] == 30443]
+elb.modify_target_group_attributes(TargetGroupArn=arn, Attributes=[{"Key": "proxy_protocol_v2.enabled", "Value": "true"}])
+"#;
+
 async fn creates_and_destroys(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::region(world.cidr()).with(|it| {
@@ -37,6 +44,8 @@ async fn creates_and_destroys(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
     let world_now = world.inventory().await;
     assert_eq!(world_now.of("vpc").len(), 1, "{world_now:#?}");
+    world.run_boto3(ENABLE_PROXY_PROTOCOL).await;
+    workspace.plan().await.unwrap().has_changes();
 
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;

@@ -94,6 +94,8 @@ pub struct Capabilities {
     pub private_topology: Support,
     /// Load balancer ports that are published on a host.
     pub published_ports: Support,
+    /// Ingress load balancers that send the addresses of clients with the PROXY protocol.
+    pub proxy_protocol: Support,
     /// System extensions of Talos.
     pub extensions: Support,
     /// Spot and autoscaling pools.

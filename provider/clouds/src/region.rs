@@ -98,6 +98,8 @@ pub struct RegionSpec {
     pub zones: Vec<String>,
     /// CIDR blocks allowed to reach ports 80 and 443 of the ingress load balancer.
     pub ingress_allowed_cidrs: Vec<Ipv4Net>,
+    /// Whether the ingress load balancer sends the addresses of clients with the PROXY protocol, version 2.
+    pub ingress_proxy_protocol: bool,
     /// DNS record of the ingress load balancer.
     pub dns: Option<DnsSpec>,
     /// Host ports by load balancer port (80, 443), for clouds that publish them on a host.
@@ -262,6 +264,8 @@ pub struct IngressState {
     pub target_group_ids: Vec<String>,
     /// CIDR blocks allowed to reach both port 80 and port 443, sorted.
     pub allowed_cidrs: Vec<Ipv4Net>,
+    /// Whether any port sends the PROXY protocol.
+    pub proxy_protocol: bool,
     /// Host ports by load balancer port.
     pub ports: BTreeMap<u16, u16>,
 }

@@ -52,6 +52,7 @@ fn region_spec(name: &str, cidr: &str) -> RegionSpec {
         topology: Topology::Public,
         single_nat_gateway: false,
         public_ingress: true,
+        ingress_proxy_protocol: false,
         zones: Vec::new(),
         ingress_allowed_cidrs: vec!["0.0.0.0/0".parse().unwrap()],
         dns: Some(DnsSpec {

@@ -66,6 +66,7 @@ fn region_spec(environment: &str, cidr: &str, ports: &[(u16, u16)]) -> RegionSpe
         topology: Topology::Public,
         single_nat_gateway: false,
         public_ingress: true,
+        ingress_proxy_protocol: false,
         zones: Vec::new(),
         ingress_allowed_cidrs: Vec::new(),
         dns: None,

@@ -59,6 +59,7 @@ async fn resumes_interrupted_regions_and_clusters() {
         topology: Topology::Public,
         single_nat_gateway: false,
         public_ingress: true,
+        ingress_proxy_protocol: false,
         zones: Vec::new(),
         ingress_allowed_cidrs: vec!["0.0.0.0/0".parse().unwrap()],
         dns: None,

@@ -56,6 +56,11 @@ pub(crate) struct RegionModel {
     /// Docker.
     #[attr(optional, computed, validate = validators::allowed_cidrs)]
     pub(crate) ingress_allowed_cidrs: Value<Vec<Value<String>>>,
+    /// Whether the ingress load balancer sends the address of each client to the nodes, with version 2 of the PROXY protocol. Your
+    /// ingress controller must accept the protocol on both node ports before you enable it. A change applies to new connections.
+    /// Defaults to `false`. Not supported on Docker.
+    #[attr(optional)]
+    pub(crate) ingress_proxy_protocol: Value<bool>,
     /// Host ports for ports `80` and `443` of the ingress load balancer. Defaults to `{ "80" = 8080, "443" = 8443 }`. Only
     /// supported on Docker.
     #[attr(optional, computed, validate = validators::ports)]

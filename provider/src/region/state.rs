@@ -32,6 +32,7 @@ pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diag
         public_ingress: public_ingress(plan).ok_or_else(|| unknown_at_apply("public_ingress"))?,
         zones: strings(&plan.zones).ok_or_else(|| unknown_at_apply("zones"))?,
         ingress_allowed_cidrs: allowed_cidrs(plan)?,
+        ingress_proxy_protocol: plan.ingress_proxy_protocol.known() == Some(&true),
         dns: dns_spec(&plan.dns)?,
         ports: ports(plan)?,
         tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
@@ -173,6 +174,7 @@ pub(super) fn refreshed(state: &RegionModel, existing: &RegionState, status: &st
         subnet_ids: subnet_ids(&existing.subnets),
         ingress_address: ingress_address(existing),
         ingress_allowed_cidrs: refreshed_cidrs(state, existing),
+        ingress_proxy_protocol: refreshed_proxy_protocol(state, existing),
         ports: refreshed_ports(state, existing),
         dns: refreshed_dns(&state.dns, existing.dns.as_ref()),
         fqdn: existing.dns.as_ref().map(|dns| dns.fqdn.clone()).into(),
@@ -210,6 +212,11 @@ fn refreshed_cidrs(state: &RegionModel, existing: &RegionState) -> Value<Vec<Val
         return state.ingress_allowed_cidrs.clone();
     }
     list_value(&cidrs)
+}
+
+fn refreshed_proxy_protocol(state: &RegionModel, existing: &RegionState) -> Value<bool> {
+    let Some(ingress) = &existing.ingress else { return state.ingress_proxy_protocol.clone() };
+    refreshed_flag(&state.ingress_proxy_protocol, ingress.proxy_protocol, false)
 }
 
 fn refreshed_ports(state: &RegionModel, existing: &RegionState) -> Value<BTreeMap<String, Value<i64>>> {
@@ -367,6 +374,18 @@ mod tests {
         ] {
             assert!(mismatch(plan, &existing).is_some(), "{existing:?}");
         }
+    }
+
+    #[test]
+    fn the_proxy_protocol_stays_null_until_it_is_enabled() {
+        let refresh = |ingress_proxy_protocol: Value<bool>, proxy_protocol: bool| {
+            let ingress = Some(clouds::IngressState { proxy_protocol, ..clouds::IngressState::default() });
+            let state = RegionModel { ingress_proxy_protocol, ..RegionModel::default() };
+            refreshed_proxy_protocol(&state, &RegionState { ingress, ..RegionState::default() })
+        };
+        assert_eq!(refresh(Value::Null, false), Value::Null);
+        assert_eq!(refresh(Value::Null, true), Value::Known(true));
+        assert_eq!(refresh(Value::Known(true), false), Value::Known(false));
     }
 
     #[test]

@@ -33,6 +33,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         existing_networks: Support::Supported,
         private_topology: Support::Supported,
         published_ports: Support::Unsupported("Load balancers on AWS have their own addresses and listen on ports 80 and 443."),
+        proxy_protocol: Support::Supported,
         extensions: Support::Supported,
         groups: Support::Supported,
         root_disks: Support::Supported,

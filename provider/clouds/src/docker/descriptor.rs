@@ -28,6 +28,9 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "On Docker, nodes have no public addresses, and load balancers publish ports on the host.",
         ),
         published_ports: Support::Supported,
+        proxy_protocol: Support::Unsupported(
+            "Docker hides the addresses of clients that connect to a port on the host's loopback address.",
+        ),
         extensions: Support::Unsupported("Talos in containers has no system extensions."),
         groups: Support::Unsupported("A Docker engine does not launch nodes by itself."),
         root_disks: Support::Unsupported("On Docker, nodes store their data in volumes without a size limit."),

@@ -30,6 +30,7 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
         (supported.private_topology, !config.single_nat_gateway.is_null(), path!("single_nat_gateway")),
         (supported.private_topology, !config.public_ingress.is_null(), path!("public_ingress")),
         (supported.firewall, !config.ingress_allowed_cidrs.is_null(), path!("ingress_allowed_cidrs")),
+        (supported.proxy_protocol, !config.ingress_proxy_protocol.is_null(), path!("ingress_proxy_protocol")),
         (supported.published_ports, !config.ports.is_null(), path!("ports")),
     ] {
         capabilities::check(cloud, support, [(is_set, attribute)], diagnostics);

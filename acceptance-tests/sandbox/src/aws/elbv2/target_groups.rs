@@ -209,6 +209,10 @@ pub(crate) async fn modify_attributes(cloud: &Cloud, request: &Request, account:
         for (key, value) in &pairs {
             match key.as_str() {
                 "preserve_client_ip.enabled" => group.preserves_client_address = flag(key, value)?,
+                // Only stored: the load balancers of the sandbox send no header.
+                "proxy_protocol_v2.enabled" => {
+                    flag(key, value)?;
+                }
                 "deregistration_delay.timeout_seconds" => {
                     let seconds = value.parse().ok().filter(|seconds| *seconds <= 3600);
                     group.deregistration_seconds =

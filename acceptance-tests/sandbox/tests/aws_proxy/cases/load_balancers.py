@@ -172,6 +172,8 @@ def rejects_invalid_attributes():
     targets = create_target_group(unique("attrs"), vpc_id)
     invalid = [{"Key": "preserve_client_ip.enabled", "Value": "no"}]
     expect_error("ValidationError", elb.modify_target_group_attributes, TargetGroupArn=targets, Attributes=invalid)
+    invalid = [{"Key": "proxy_protocol_v2.enabled", "Value": "v2"}]
+    expect_error("ValidationError", elb.modify_target_group_attributes, TargetGroupArn=targets, Attributes=invalid)
 
 
 def preserves_client_addresses_by_default():

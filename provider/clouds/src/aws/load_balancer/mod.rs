@@ -13,7 +13,9 @@ use aws_sdk_elasticloadbalancingv2::types::{
 use futures_util::future::try_join_all;
 
 use self::listeners::ensure_listener;
-pub(crate) use self::target_groups::{Port, delete_target_group, ensure_target_group, target_group_by_name, target_group_name};
+pub(crate) use self::target_groups::{
+    Port, delete_target_group, ensure_target_group, sends_proxy_protocol, target_group_by_name, target_group_name,
+};
 pub(crate) use self::targets::{MAX_TARGETS, healthy, set_targets};
 use super::call::{Api, CONSISTENCY_TIMEOUT, Poll};
 use super::client::Aws;

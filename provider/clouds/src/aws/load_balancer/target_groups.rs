@@ -6,7 +6,7 @@ use aws_sdk_elasticloadbalancingv2::types::{ProtocolEnum, TargetGroup, TargetGro
 
 use crate::aws::call::Api;
 use crate::aws::client::Aws;
-use crate::aws::failure::is_gone;
+use crate::aws::failure::{ignore_not_found, is_gone};
 use crate::aws::inventory::FRESH;
 use crate::aws::naming;
 use crate::aws::tags::{self, Tags};
@@ -20,6 +20,8 @@ const CHECK_TIMEOUT: i32 = 5;
 const CHECK_THRESHOLD: i32 = 2;
 /// Seconds that connections to a deregistered target may last. The default of 300 would delay every replacement.
 const DEREGISTRATION_DELAY: &str = "30";
+/// Attribute that starts each connection with a PROXY protocol header, also those of health checks.
+const PROXY_PROTOCOL: &str = "proxy_protocol_v2.enabled";
 
 /// A port of the load balancer and the port of its targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +30,8 @@ pub(crate) struct Port {
     pub(crate) target: u16,
     /// Port that health checks connect to. Defaults to `target`.
     pub(crate) health_check: Option<u16>,
+    /// Whether targets get the address of the client in a PROXY protocol header.
+    pub(crate) proxy_protocol: bool,
 }
 
 /// Returns the name of the target group for a port. `prefix` makes it readable.
@@ -81,7 +85,11 @@ pub(crate) async fn ensure_target_group(aws: &Aws, name: &str, port: Port, vpc: 
         created.target_groups().first().and_then(|group| group.target_group_arn()).unwrap_or_default().to_owned()
     };
     // If client addresses were preserved, a node could not reach itself through the load balancer.
-    let attributes = [("preserve_client_ip.enabled", "false"), ("deregistration_delay.timeout_seconds", DEREGISTRATION_DELAY)];
+    let attributes = [
+        ("preserve_client_ip.enabled", "false"),
+        ("deregistration_delay.timeout_seconds", DEREGISTRATION_DELAY),
+        (PROXY_PROTOCOL, if port.proxy_protocol { "true" } else { "false" }),
+    ];
     let attributes: Vec<TargetGroupAttribute> =
         attributes.iter().map(|(key, value)| TargetGroupAttribute::builder().key(*key).value(*value).build()).collect();
     aws.call(Api::Elb, "elasticloadbalancing:ModifyTargetGroupAttributes", object)
@@ -89,6 +97,16 @@ pub(crate) async fn ensure_target_group(aws: &Aws, name: &str, port: Port, vpc: 
         .send(|| client.modify_target_group_attributes().target_group_arn(&arn).set_attributes(Some(attributes.clone())).send())
         .await?;
     Ok(arn)
+}
+
+/// Returns whether a target group sends the PROXY protocol, or `None` if it does not exist.
+pub(crate) async fn sends_proxy_protocol(aws: &Aws, arn: &str) -> Result<Option<bool>> {
+    let client = &aws.clients().elb;
+    let call = aws.call(Api::Elb, "elasticloadbalancing:DescribeTargetGroupAttributes", format!("target group `{arn}`"));
+    let response = ignore_not_found(call.send(|| client.describe_target_group_attributes().target_group_arn(arn).send()).await)?;
+    let is_enabled =
+        |attribute: &TargetGroupAttribute| attribute.key() == Some(PROXY_PROTOCOL) && attribute.value() == Some("true");
+    Ok(response.map(|response| response.attributes().iter().any(is_enabled)))
 }
 
 /// Deletes a target group. Returns `false` while a load balancer still uses it.

@@ -17,8 +17,10 @@ const HTTPS: u16 = 30443;
 ///
 /// HTTPS decides for both whether a node is healthy. Route 53 fails over if one target group has no healthy target (Route 53 API
 /// reference, `AliasTarget$EvaluateTargetHealth`), and a cluster does not have to serve HTTP.
-pub(crate) const PORTS: [Port; 2] =
-    [Port { listener: 80, target: 30080, health_check: Some(HTTPS) }, Port { listener: 443, target: HTTPS, health_check: None }];
+pub(crate) const PORTS: [Port; 2] = [
+    Port { listener: 80, target: 30080, health_check: Some(HTTPS), proxy_protocol: false },
+    Port { listener: 443, target: HTTPS, health_check: None, proxy_protocol: false },
+];
 
 pub(crate) fn balancer_name(anchor: &AnchorResource) -> String {
     naming::load_balancer(&naming::region_name(&anchor.scope), "ingress", &anchor.id)
@@ -46,7 +48,7 @@ pub(crate) async fn ensure_security_group(
     Ok(group)
 }
 
-/// Returns the state of the load balancer, without the allowed CIDR blocks.
+/// Returns the state of the load balancer, without the allowed CIDR blocks and the PROXY protocol.
 pub(crate) fn state(balancer: &LoadBalancer, security_group_id: &str, target_groups: &[String]) -> IngressState {
     IngressState {
         id: load_balancer::arn_of(balancer).to_owned(),
@@ -55,6 +57,7 @@ pub(crate) fn state(balancer: &LoadBalancer, security_group_id: &str, target_gro
         security_group_id: security_group_id.to_owned(),
         target_group_ids: target_groups.to_vec(),
         allowed_cidrs: Vec::new(),
+        proxy_protocol: false,
         ports: BTreeMap::new(),
     }
 }

@@ -35,7 +35,7 @@ pub(crate) use self::{
 use super::call::{DELETE_TIMEOUT, Poll};
 use super::client::Aws;
 use super::inventory::FRESH;
-use super::load_balancer::{self, LoadBalancerSpec};
+use super::load_balancer::{self, LoadBalancerSpec, Port};
 use super::{anchors, naming, security_group, tags};
 use crate::anchor::check_no_members;
 use crate::apply_context::Progress;
@@ -81,11 +81,12 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
         });
         Ok::<_, Error>(subnets)
     };
+    let [http, https] = PORTS.map(|port| Port { proxy_protocol: spec.ingress_proxy_protocol, ..port });
     let (subnets, security_group, first, second) = tokio::try_join!(
         network,
         ingress::ensure_security_group(aws, spec, &anchor, &tags),
-        load_balancer::ensure_target_group(aws, &target_group_names[0], PORTS[0], vpc, &tags),
-        load_balancer::ensure_target_group(aws, &target_group_names[1], PORTS[1], vpc, &tags),
+        load_balancer::ensure_target_group(aws, &target_group_names[0], http, vpc, &tags),
+        load_balancer::ensure_target_group(aws, &target_group_names[1], https, vpc, &tags),
     )?;
     let security_group_id = security_group.group_id().unwrap_or_default();
     let target_groups = vec![first.clone(), second.clone()];
@@ -98,7 +99,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
         subnets: if in_public_subnets { &subnets.public } else { &subnets.nodes },
         tags: &tags,
     };
-    let ports = [(PORTS[0], first), (PORTS[1], second)];
+    let ports = [(http, first), (https, second)];
     let ingress = async {
         load_balancer::ensure_with_listeners(aws, &balancer_spec, &ports, |balancer| {
             progress.update(|state| state.ingress = Some(ingress::state(balancer, security_group_id, &target_groups)));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aws_sdk_ec2::types::SecurityGroup;
+use futures_util::future::try_join_all;
 use ipnet::Ipv4Net;
 
 use super::egress::Egress;
@@ -41,6 +42,10 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
     let arns: Vec<String> = existing.iter().filter_map(|group| group.target_group_arn()).map(str::to_owned).collect();
     let Network { subnets, egress, mut drift } = network;
     drift.extend(security_group_drift(group.as_ref()));
+    let proxy_protocol = try_join_all(arns.iter().map(|arn| load_balancer::sends_proxy_protocol(aws, arn))).await?;
+    if proxy_protocol.contains(&Some(true)) && proxy_protocol.contains(&Some(false)) {
+        drift.push("only one port of the ingress load balancer sends the PROXY protocol".to_owned());
+    }
     match &balancer {
         None => drift.push("the ingress load balancer is missing".to_owned()),
         Some(balancer) => {
@@ -71,6 +76,7 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
     let group_id = group.as_ref().and_then(|group| group.group_id()).unwrap_or_default();
     let ingress = balancer.as_ref().map(|balancer| IngressState {
         allowed_cidrs: group.as_ref().map(allowed_cidrs).unwrap_or_default(),
+        proxy_protocol: proxy_protocol.contains(&Some(true)),
         ..ingress::state(balancer, group_id, &arns)
     });
     Ok(RegionState {

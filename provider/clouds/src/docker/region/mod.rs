@@ -102,6 +102,7 @@ fn ingress_state(docker: &Docker, container: &Container) -> IngressState {
         security_group_id: String::new(),
         target_group_ids: vec![container.name.clone()],
         allowed_cidrs: vec![ANYWHERE],
+        proxy_protocol: false,
         ports: network_bindings::published_ports(container).into_iter().collect(),
     }
 }
