@@ -208,6 +208,7 @@ async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], 
 fn assert_private(resources: &[Json]) {
     let [region, cluster] = ["inferadb_region", "inferadb_cluster"].map(|kind| of_type(resources, kind).next().unwrap());
     assert_eq!((&region["values"]["public_ingress"], &cluster["values"]["public_endpoint"]), (&json!(true), &json!(false)));
+    assert_eq!(region["values"]["ingress_proxy_protocol"], true);
     assert!(cluster["values"]["nodes"].as_object().unwrap().values().all(|node| node["public_ip"].is_null()), "{cluster:#}");
     for list in ["kubernetes_api_allowed_cidrs", "talos_api_allowed_cidrs"] {
         assert_eq!(cluster["values"][list], json!(["127.0.0.0/8", region["values"]["cidr_block"]]), "{list}");

@@ -26,15 +26,16 @@ module "region" {
   source   = "../../modules/region"
   for_each = local.regions
 
-  name               = each.key
-  provider_type      = each.value.provider_type
-  provider_region    = each.value.provider_region
-  zones              = each.value.zones
-  cidr_block         = var.regions[each.key].cidr_block
-  topology           = "private"
-  single_nat_gateway = var.single_nat_gateway
-  public_ingress     = true
-  dns                = local.dns[each.key]
+  name                   = each.key
+  provider_type          = each.value.provider_type
+  provider_region        = each.value.provider_region
+  zones                  = each.value.zones
+  cidr_block             = var.regions[each.key].cidr_block
+  topology               = "private"
+  single_nat_gateway     = var.single_nat_gateway
+  public_ingress         = true
+  ingress_proxy_protocol = true # for rate limits per client
+  dns                    = local.dns[each.key]
 }
 
 moved {

@@ -1,15 +1,16 @@
 resource "inferadb_region" "this" {
-  name                  = var.name
-  provider_type         = var.provider_type
-  provider_region       = var.provider_region
-  cidr_block            = var.cidr_block
-  topology              = var.topology
-  single_nat_gateway    = var.single_nat_gateway
-  public_ingress        = var.public_ingress
-  zones                 = var.zones
-  ingress_allowed_cidrs = var.ingress_allowed_cidrs
-  ports                 = var.ports
-  tags                  = var.tags
+  name                   = var.name
+  provider_type          = var.provider_type
+  provider_region        = var.provider_region
+  cidr_block             = var.cidr_block
+  topology               = var.topology
+  single_nat_gateway     = var.single_nat_gateway
+  public_ingress         = var.public_ingress
+  zones                  = var.zones
+  ingress_allowed_cidrs  = var.ingress_allowed_cidrs
+  ingress_proxy_protocol = var.ingress_proxy_protocol
+  ports                  = var.ports
+  tags                   = var.tags
 
   dynamic "network" {
     for_each = var.network[*]

@@ -99,6 +99,12 @@ variable "ingress_allowed_cidrs" {
   }
 }
 
+variable "ingress_proxy_protocol" {
+  description = "Whether the ingress load balancer sends the address of each client with the PROXY protocol, version 2. The ingress controller must accept it first. Defaults to `false`. Not supported on `docker`."
+  type        = bool
+  default     = null
+}
+
 variable "ports" {
   description = "Host ports for ports `80` and `443` of the ingress load balancer, such as `{ \"80\" = 8080, \"443\" = 8443 }`. Only supported on `docker`. Defaults to the provider's choice."
   type        = map(number)

@@ -4,19 +4,20 @@ module "region" {
   source = "../region"
   count  = var.existing_region == null ? 1 : 0
 
-  name                  = var.region.name
-  provider_type         = var.region.provider_type
-  provider_region       = var.region.provider_region
-  zones                 = var.network == null ? var.region.zones : null
-  cidr_block            = var.network == null ? var.cidr_block : null
-  network               = var.network
-  topology              = var.topology
-  single_nat_gateway    = var.single_nat_gateway
-  public_ingress        = var.public_ingress
-  ingress_allowed_cidrs = var.ingress_allowed_cidrs
-  ports                 = var.ports
-  dns                   = var.dns
-  tags                  = var.tags
+  name                   = var.region.name
+  provider_type          = var.region.provider_type
+  provider_region        = var.region.provider_region
+  zones                  = var.network == null ? var.region.zones : null
+  cidr_block             = var.network == null ? var.cidr_block : null
+  network                = var.network
+  topology               = var.topology
+  single_nat_gateway     = var.single_nat_gateway
+  public_ingress         = var.public_ingress
+  ingress_allowed_cidrs  = var.ingress_allowed_cidrs
+  ingress_proxy_protocol = var.ingress_proxy_protocol
+  ports                  = var.ports
+  dns                    = var.dns
+  tags                   = var.tags
 }
 
 moved {

@@ -102,6 +102,12 @@ variable "ingress_allowed_cidrs" {
   default     = null
 }
 
+variable "ingress_proxy_protocol" {
+  description = "Whether the ingress load balancer sends the PROXY protocol. See the module `region`."
+  type        = bool
+  default     = null
+}
+
 variable "ports" {
   description = "Host ports for ports `80` and `443` of the ingress load balancer, such as `{ \"80\" = 8080, \"443\" = 8443 }`. Only supported on `docker`. Defaults to the provider's choice."
   type        = map(number)
@@ -109,7 +115,7 @@ variable "ports" {
 }
 
 variable "existing_region" {
-  description = "Outputs of a module `region` to use instead of creating the region. `network`, `topology`, `single_nat_gateway`, `public_ingress`, `ingress_allowed_cidrs` and `ports` then have no effect, and `dns` only sets `cluster_settings`."
+  description = "Outputs of a module `region` to use instead of creating the region. `network`, `topology`, `single_nat_gateway`, `public_ingress`, `ingress_allowed_cidrs`, `ingress_proxy_protocol` and `ports` then have no effect, and `dns` only sets `cluster_settings`."
   type = object({
     id              = string
     account_id      = string
