@@ -1,6 +1,6 @@
 //! Rules `chart-value` and `chart-schema`, which compare the values of Helm releases with their chart.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
 use serde_json::Value;
@@ -19,6 +19,8 @@ pub(super) struct Results<'c> {
     invalid_values: Vec<Violation<'c>>,
     /// Charts that are not available locally, with the number of their releases.
     pub(super) unavailable: BTreeMap<String, usize>,
+    /// IDs of the releases that were compared with their chart.
+    pub(super) compared: BTreeSet<String>,
 }
 
 impl<'c> Checker<'c> {
@@ -47,6 +49,7 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
         let title = format!("{name} {version}");
         match charts.get(&name, &version) {
             Ok(Some(chart)) => {
+                results.compared.insert(subject.object.id().to_string());
                 for path in chart.unknown_values(&subject.object.0["spec"]["values"]) {
                     let message = format!("`{}` is not a value of chart {title}. Correct the name.", format_path(&path[2..]));
                     results.unknown_values.push(checker.violation(subject, &path, message));

@@ -35,6 +35,7 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
     for subject in checker.subjects() {
         let object = subject.object;
+        let has_no_chart = || object.is_helm_release() && !checker.chart_results().compared.contains(&object.id().to_string());
         for key in object.0["metadata"]["annotations"].as_object().into_iter().flatten().map(|(key, _)| key) {
             let Some(id) = key.strip_prefix(PREFIX) else { continue };
             let message = match RULES.iter().find(|rule| rule.id == id) {
@@ -43,6 +44,7 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                     format!("the waiver of `{id}` has no reason. Write it into the annotation.")
                 }
                 Some(rule) if !checker.context.rules.includes(rule) => continue,
+                Some(rule) if matches!(rule.id, "chart-value" | "chart-schema") && has_no_chart() => continue,
                 Some(rule) if is_complete && !used.0.contains(&(object.id().to_string(), rule.id)) => {
                     format!("the waiver of `{id}` is no longer needed. Remove it.")
                 }
