@@ -30,6 +30,8 @@ CILIUM := $(BUILD)/cilium.yaml
 
 # The Helm charts that Go modules contain, as NAME-VERSION.
 CHARTS := $(BUILD)/charts
+# Definitions and charts that no Go module contains (docs/flux-plugin.md). They are optional.
+SCHEMAS := $(or $(INFERADB_SCHEMA_DIR),../shared/schemas)
 
 # The S3 server of backup stores in the Docker tests.
 VERSITYGW := $(BUILD)/bin/versitygw
@@ -144,10 +146,12 @@ acceptance: tools ## Run the acceptance tests with Terraform and OpenTofu (TEST=
 	@echo "Tests under \`kills\` stop Terraform or the provider at every call and take minutes each."
 	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=6 $(TEST)
 
-flux: $(KUSTOMIZE) ## Build and validate all clusters in flux/
+flux: $(KUSTOMIZE) $(CHARTS) ## Build and validate all clusters in flux/
 	@scripts/need.sh rust
 	$(CARGO_BUILD) --bin flux-inferadb
-	target/debug/flux-inferadb validate --kustomize $(KUSTOMIZE_CLI) --vars flux/bootstrap.yaml --waived
+	target/debug/flux-inferadb validate --kustomize $(KUSTOMIZE_CLI) --vars flux/bootstrap.yaml --waived \
+	  $(addprefix --crd-location ,$(wildcard $(SCHEMAS)/crd-manifests)) --crd-location $(CHARTS)/gateway-helm-*/charts/crds/crds/generated \
+	  --chart-location '$(CHARTS)/{{.Chart}}-{{.Version}}' --chart-location '$(SCHEMAS)/charts/{{.Chart}}-{{.Version}}'
 
 flux-diff: $(KUSTOMIZE) $(HELM) $(CHARTS) ## Show what changed in each cluster since main (BASE=revision, OUTPUT=markdown)
 	@scripts/need.sh rust
@@ -157,7 +161,7 @@ flux-diff: $(KUSTOMIZE) $(HELM) $(CHARTS) ## Show what changed in each cluster s
 flux-full: ## Validate flux/ against a temporary Kubernetes API server
 	@scripts/flux-full.sh
 
-flux-full-tests: $(KUSTOMIZE) $(ETCD) $(KUBECTL) $(KUBE_APISERVER)
+flux-full-tests: $(KUSTOMIZE) $(CHARTS) $(ETCD) $(KUBECTL) $(KUBE_APISERVER)
 	@scripts/need.sh rust
 	cargo test --locked --workspace --no-fail-fast --test server_side -- --nocapture $(TEST)
 

@@ -16,7 +16,7 @@ objects=.build/flux-full.json
 target/debug/flux-inferadb build --kustomize .build/bin/kustomize --vars flux/bootstrap.yaml --output json >"$objects"
 
 # Everything that can change the result: tests, programs, the files that they read, and the objects.
-inputs=$(find Makefile Cargo.lock scripts/flux-full.sh versions.yaml acceptance-tests/{api-server,tools/kubernetes} flux/plugins/inferadb/tests/{server_side,support} \
+inputs=$(find Makefile Cargo.lock scripts/{charts,flux-full}.sh versions.yaml acceptance-tests/{api-server,tools/charts,tools/kubernetes} flux/plugins/inferadb/tests/{server_side,support} \
   talos/patches terraform/environments/*/*.tf "$definitions" -type f | LC_ALL=C sort)
 key=$({ echo "$inputs"; git hash-object --no-filters --stdin-paths <<<"$inputs"; cat "$objects"; } | git hash-object --stdin)
 

@@ -1,7 +1,7 @@
 //! Installs CustomResourceDefinitions once for all API servers, since this takes longer than all tests.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, Weak};
 
 use api_server::wait_until;
@@ -17,22 +17,24 @@ pub(crate) struct Definitions {
 }
 
 impl Definitions {
-    /// Installs the manifests in a folder. Tests that run at the same time share the result.
-    pub(crate) fn installed(manifests: &Path) -> Arc<Self> {
+    /// Installs the manifests in these folders. Tests that run at the same time share the result.
+    pub(crate) fn installed(folders: &[PathBuf]) -> Arc<Self> {
         static SHARED: Mutex<Weak<Definitions>> = Mutex::new(Weak::new());
         let mut shared = SHARED.lock().unwrap_or_else(|_| panic!("another test failed to install the definitions"));
         shared.upgrade().unwrap_or_else(|| {
-            let installed = Arc::new(Self::install(manifests));
+            let installed = Arc::new(Self::install(folders));
             *shared = Arc::downgrade(&installed);
             installed
         })
     }
 
-    fn install(manifests: &Path) -> Self {
+    fn install(folders: &[PathBuf]) -> Self {
         let definitions = Definitions { etcd: tempfile::tempdir().unwrap() };
         let admission = json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration"});
         let server = ApiServer::start(&admission, &definitions);
-        server.apply_folder(manifests);
+        for folder in folders {
+            server.apply_folder(folder);
+        }
         wait_until_served(&server.api);
         let data = server.stop();
         copy(&data.path().join("etcd"), definitions.etcd.path());

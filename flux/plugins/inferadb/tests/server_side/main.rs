@@ -30,9 +30,10 @@ fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").canonicalize().unwrap()
 }
 
-fn preferred_kubernetes() -> String {
+/// Returns the preferred version of a component in `versions.yaml`.
+fn preferred(component: &str) -> String {
     let versions: Value = serde_saphyr::from_str(&std::fs::read_to_string(repository().join("versions.yaml")).unwrap()).unwrap();
-    versions["kubernetes"]["preferred"].as_str().unwrap().to_owned()
+    versions[component]["preferred"].as_str().unwrap().to_owned()
 }
 
 /// Returns the CustomResourceDefinitions, or prints that a test is skipped because there are none.
@@ -43,7 +44,9 @@ fn definitions(test: &str) -> Option<Arc<Definitions>> {
         println!("skipped: {test}: missing {}", manifests.display());
         return None;
     }
-    Some(Definitions::installed(&manifests))
+    let charts = std::env::var_os("CHARTS_DIR").map_or_else(|| repository().join(".build/charts"), PathBuf::from);
+    let envoy_gateway = charts.join(format!("gateway-helm-{}/charts/crds/crds/generated", preferred("envoy_gateway")));
+    Some(Definitions::installed(&[manifests, envoy_gateway]))
 }
 
 #[test]
@@ -54,7 +57,7 @@ fn an_api_server_accepts_all_objects_and_pods() {
     let mut rejected = Vec::new();
     for cluster in &clusters {
         let server = ApiServer::start(&cluster.pod_security(), &definitions);
-        assert_eq!(server.api.get("/version").body["gitVersion"], format!("v{}", preferred_kubernetes()));
+        assert_eq!(server.api.get("/version").body["gitVersion"], format!("v{}", preferred("kubernetes")));
         let dry_run = DryRun::prepare(&server.api, &cluster.objects);
         let pods: Vec<_> = cluster.objects.iter().filter_map(pod_templates::pod).collect();
         let (objects, created) = (dry_run.apply(&cluster.objects), dry_run.create(&pods));
