@@ -21,6 +21,7 @@ spec:
           'docker.io/library/',
           'docker.io/rancher/local-path-provisioner:',
           'docker.io/tailscale/',
+          'docker.io/valkey/valkey:',
           'ghcr.io/alex1989hu/kubelet-serving-cert-approver:',
           'ghcr.io/external-secrets/',
           'ghcr.io/fluxcd/',

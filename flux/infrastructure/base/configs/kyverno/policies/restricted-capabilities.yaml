@@ -22,7 +22,9 @@ spec:
     - name: exempt
       expression: >-
         [
-          'ebs-csi-driver/ebs-csi-node-sa'
+          'ebs-csi-driver/ebs-csi-node-sa',
+          'local-path-provisioner/local-path-provisioner',
+          'tailscale/proxies'
         ]
     - name: refused
       expression: >-
