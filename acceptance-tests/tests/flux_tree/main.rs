@@ -12,6 +12,7 @@ mod backup_credentials;
 mod bootstrap;
 mod clusters;
 mod foundation;
+mod gateway;
 mod objects;
 mod oracle;
 mod tree;

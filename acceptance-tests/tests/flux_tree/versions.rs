@@ -40,6 +40,7 @@ fn incompatibilities(used: &Versions, versions: &Json) -> Vec<String> {
         ("Kubernetes", &used.kubernetes, on_kubernetes("flux"), "Flux"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("cilium"), "Cilium"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("cert_manager"), "cert-manager"),
+        ("Kubernetes", &used.kubernetes, on_kubernetes("envoy_gateway"), "Envoy Gateway"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("cluster_autoscaler"), "the cluster autoscaler"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("external_secrets"), "external-secrets"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("kube_prometheus_stack"), "kube-prometheus-stack"),
