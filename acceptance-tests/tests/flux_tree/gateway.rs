@@ -60,7 +60,7 @@ fn the_gateway_accepts_what_the_load_balancer_sends() {
         let whole_gateway = json!([{"group": "gateway.networking.k8s.io", "kind": "Gateway", "name": "public"}]);
         assert_eq!(policy["targetRefs"], whole_gateway, "{cluster}");
         let accepted = &policy["proxyProtocol"];
-        if setting(cluster, "PROVIDER_TYPE") == "docker" {
+        if setting(cluster, "ENVIRONMENT") == "dev" {
             assert!(accepted.is_null() || accepted["optional"] == true, "{cluster}: its load balancer sends no header");
         } else {
             let sent = terraform_argument(cluster, "ingress_proxy_protocol");
@@ -74,7 +74,7 @@ fn the_gateway_accepts_what_the_load_balancer_sends() {
 #[test]
 fn the_dns_health_check_reaches_the_engine() {
     let Some(objects) = built_objects("the_dns_health_check_reaches_the_engine") else { return };
-    for cluster in clusters().filter(|cluster| setting(cluster, "PROVIDER_TYPE") == "aws") {
+    for cluster in clusters().filter(|cluster| setting(cluster, "ENVIRONMENT") != "dev") {
         let check = terraform_argument(cluster, "health_check").unwrap();
         let path = check.split("path = \"").nth(1).unwrap().split('"').next().unwrap();
         let mut listeners = items(&spec(objects, cluster, "Gateway", "public")["listeners"]);
