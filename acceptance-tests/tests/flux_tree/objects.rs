@@ -111,19 +111,24 @@ fn essential_objects_are_never_pruned() {
                 protected.insert((built.kind(), built.name()));
             }
         }
-        let expected = [
+        let mut expected = BTreeSet::from([
             ("CiliumClusterwideNetworkPolicy", "default-deny"),
             ("ConfigMap", "cluster-settings"),
             ("FluxInstance", "flux"),
+            ("FoundationDBCluster", "inferadb-fdb"),
             ("HelmRelease", "cilium"),
             ("HelmRelease", "flux-operator"),
             ("Kustomization", "apps"),
             ("Kustomization", "configs"),
             ("Kustomization", "controllers"),
+            ("Kustomization", "database"),
             ("Kustomization", "operations"),
             ("Kustomization", "sources"),
-        ];
-        assert_eq!(protected, BTreeSet::from(expected), "{cluster}");
+        ]);
+        if cluster != "dev-local" {
+            expected.insert(("FoundationDBBackup", "inferadb-fdb"));
+        }
+        assert_eq!(protected, expected, "{cluster}");
     }
 }
 

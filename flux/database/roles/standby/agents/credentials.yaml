@@ -1,3 +1,10 @@
+# Without permissions. The policy `restricted-capabilities` exempts its pods.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: dr-agent
+  namespace: fdb-dr
+---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -23,6 +23,7 @@ spec:
         app.kubernetes.io/component: database
         app.kubernetes.io/part-of: inferadb
     spec:
+      serviceAccountName: dr-agent
       automountServiceAccountToken: false
       priorityClassName: service
       securityContext:

@@ -23,6 +23,7 @@ spec:
       expression: >-
         [
           'ebs-csi-driver/ebs-csi-node-sa',
+          'fdb-dr/dr-agent',
           'local-path-provisioner/local-path-provisioner',
           'tailscale/proxies'
         ]
