@@ -15,6 +15,7 @@ mod foundation;
 mod gateway;
 mod objects;
 mod oracle;
+mod quotas;
 mod tree;
 mod versions;
 mod workflows;

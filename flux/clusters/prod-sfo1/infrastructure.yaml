@@ -47,10 +47,14 @@ spec:
     kind: SYNC_KIND # replaced in kustomization.yaml
     name: flux-system
   healthCheckExprs:
-    # An outage of the secret store must not stop deployments. Each ExternalSecret reports it.
+    # An outage of the secret store must not stop deployments. An alert reports it.
     - apiVersion: external-secrets.io/v1
       kind: ClusterSecretStore
       current: "true"
+    # Only wait for the first copy: the Secret stays when a refresh fails.
+    - apiVersion: external-secrets.io/v1
+      kind: ExternalSecret
+      current: has(status.syncedResourceVersion) || status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
     # Issuers need an account with the certificate authority before they can issue certificates.
     - apiVersion: cert-manager.io/v1
       kind: ClusterIssuer

@@ -3,6 +3,7 @@ kind: Kustomization
 resources:
   - ../../base/controllers
   - local-path-provisioner
+  - quota.yaml
 patches:
   - path: registry-access.yaml
     target:

@@ -6,6 +6,7 @@ resources:
   - ../../base/controllers/kubelet-serving-cert-approver
   - ../../base/controllers/etcd-snapshots
   - ../../base/controllers/trivy-operator
+  - quota.yaml
 components:
   - ../../aws/controllers
   - alertmanager
