@@ -51,3 +51,24 @@ spec:
       enableWindows: false
     helmTester:
       enabled: false
+  # The chart keeps the default capabilities, which the policy restricted-capabilities only allows for the pods on the nodes.
+  postRenderers:
+    - kustomize:
+        patches:
+          - target:
+              kind: Deployment
+              name: ebs-csi-controller
+            patch: |
+              apiVersion: apps/v1
+              kind: Deployment
+              metadata:
+                name: ebs-csi-controller
+              spec:
+                template:
+                  spec:
+                    containers:
+                      - { name: ebs-plugin, securityContext: { capabilities: { drop: [ALL] } } }
+                      - { name: csi-provisioner, securityContext: { capabilities: { drop: [ALL] } } }
+                      - { name: csi-attacher, securityContext: { capabilities: { drop: [ALL] } } }
+                      - { name: csi-resizer, securityContext: { capabilities: { drop: [ALL] } } }
+                      - { name: liveness-probe, securityContext: { capabilities: { drop: [ALL] } } }

@@ -45,7 +45,7 @@ spec:
     # A pod that is older than the policy must still be able to lose its finalizers.
     - name: existing
       expression: >-
-        oldObject == null ? [] :
+        request.operation != 'UPDATE' ? [] :
         (oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) + oldObject.spec.?ephemeralContainers.orValue([])).map(c, c.image) +
         oldObject.spec.?volumes.orValue([]).filter(v, has(v.image)).map(v, v.image.reference)
     - name: refused

@@ -19,7 +19,7 @@ spec:
       expression: >-
         (object.spec.containers + object.spec.?initContainers.orValue([]) + object.spec.?ephemeralContainers.orValue([])).exists(c,
           c.image.startsWith('ghcr.io/inferadb/') && (
-            oldObject == null ||
+            request.operation != 'UPDATE' ||
             !(oldObject.spec.containers + oldObject.spec.?initContainers.orValue([]) + oldObject.spec.?ephemeralContainers.orValue([]))
               .exists(old, old.image == c.image)
           )
