@@ -48,6 +48,7 @@ configuration:
         - group: cilium.io
         - group: kyverno.io
         - group: networking.k8s.io
+        - group: policies.kyverno.io
     - level: Request
       verbs: [create, update, patch, delete, deletecollection]
     - level: Metadata
