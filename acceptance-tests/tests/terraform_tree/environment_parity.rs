@@ -87,7 +87,6 @@ fn documentation_covers_all_required_aspects() {
         "var.settings.TAILSCALE",
         "var.settings.TLS_ISSUER",
         "var.settings.SECRET_STORE",
-        "var.settings.NETWORK_POLICIES",
         "var.settings.ALERTING",
     ] {
         assert!(expressions.iter().any(|documented| documented == expression), "no row for `{expression}`");

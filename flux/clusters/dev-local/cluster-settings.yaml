@@ -43,6 +43,5 @@ data:
   METRICS_RETENTION_DAYS: "1"
   TLS_ISSUER: "self-signed"
   SECRET_STORE: "local"
-  NETWORK_POLICIES: "permissive"
   TAILSCALE: "false"
   ALERTING: "false"

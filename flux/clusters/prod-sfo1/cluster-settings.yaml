@@ -43,6 +43,5 @@ data:
   METRICS_RETENTION_DAYS: "365"
   TLS_ISSUER: "letsencrypt-production"
   SECRET_STORE: "production"
-  NETWORK_POLICIES: "enforced"
   TAILSCALE: "true"
   ALERTING: "true"

@@ -43,6 +43,5 @@ data:
   METRICS_RETENTION_DAYS: "90"
   TLS_ISSUER: "letsencrypt-staging"
   SECRET_STORE: "staging"
-  NETWORK_POLICIES: "enforced"
   TAILSCALE: "true"
   ALERTING: "false"

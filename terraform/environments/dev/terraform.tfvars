@@ -27,7 +27,6 @@ settings = {
   FDB_VOLUME_SIZE             = "8Gi"
   LOGS_RETENTION_DAYS         = "1"
   METRICS_RETENTION_DAYS      = "1"
-  NETWORK_POLICIES            = "permissive"
   SECRET_STORE                = "local"
   TAILSCALE                   = "false"
   TLS_ISSUER                  = "self-signed"

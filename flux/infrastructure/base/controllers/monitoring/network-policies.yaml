@@ -31,7 +31,7 @@ spec:
             - { port: "10250", protocol: TCP }
             - { port: "9963", protocol: TCP }
 ---
-# Prometheus scrapes itself (9090), its config reloader, the operator and kube-state-metrics (8080).
+# Prometheus scrapes its config reloader, the operator and kube-state-metrics.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -53,5 +53,24 @@ spec:
       ports:
         - port: 8080
           protocol: TCP
+---
+# Prometheus scrapes its own replicas.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: allow-own-metrics
+  namespace: monitoring
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: prometheus
+  policyTypes:
+    - Ingress
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: prometheus
+      ports:
         - port: 9090
           protocol: TCP

@@ -55,7 +55,6 @@ module "stack" {
     FDB_VOLUME_SIZE             = "64Gi"
     LOGS_RETENTION_DAYS         = "30"
     METRICS_RETENTION_DAYS      = "90"
-    NETWORK_POLICIES            = "enforced"
     SECRET_STORE                = "staging"
     TAILSCALE                   = "true"
     TLS_ISSUER                  = "letsencrypt-staging"
