@@ -36,10 +36,11 @@ SCHEMAS := $(or $(INFERADB_SCHEMA_DIR),../shared/schemas)
 # The S3 server of backup stores in the Docker tests.
 VERSITYGW := $(BUILD)/bin/versitygw
 
-# Not part of `make tools`: they take minutes to build, and only `make test-kubernetes`, `make flux-full` and `make bench` use them.
+# Not part of `make tools`: they take minutes to build, and only `make test-kubernetes`, `make flux-network`, `make flux-full` and `make bench` use them.
 KUBE_APISERVER := $(BUILD)/bin/kube-apiserver
 KUBECTL := $(BUILD)/bin/kubectl
 ETCD := $(BUILD)/bin/etcd
+NETWORK_ORACLE := $(BUILD)/bin/network-oracle
 FLATE := $(BUILD)/bin/flate
 TIME_PROVIDER := $(BUILD)/bin/terraform-provider-time
 
@@ -68,6 +69,7 @@ export KUBE_APISERVER_CLI := $(CURDIR)/$(KUBE_APISERVER)
 export KUBECTL_CLI        := $(CURDIR)/$(KUBECTL)
 export ETCD_CLI           := $(CURDIR)/$(ETCD)
 export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
+export NETWORK_ORACLE_CLI := $(CURDIR)/$(NETWORK_ORACLE)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
 .PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests flux-diff release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
@@ -254,7 +256,8 @@ $(TFPLUGINDOCS) $(TERRAFORM_DOCS) $(TFLINT) $(KUSTOMIZE) $(VALE) $(ACTIONLINT) $
 # Programs of our own.
 $(FLUX_ORACLE): $(wildcard acceptance-tests/tools/flux-oracle/*)
 $(CRD_ORACLE): $(wildcard acceptance-tests/tools/crd-oracle/*)
-$(FLUX_ORACLE) $(CRD_ORACLE):
+$(NETWORK_ORACLE): $(wildcard acceptance-tests/tools/network-oracle/*)
+$(FLUX_ORACLE) $(CRD_ORACLE) $(NETWORK_ORACLE):
 	@scripts/need.sh go
 	@cd acceptance-tests/tools/$(@F) && $(GO_BUILD) -o $(CURDIR)/$@ .
 	@touch $@
