@@ -215,7 +215,9 @@ pub enum Replacement {
 pub struct LaunchFailure {
     /// Identifies the attempt. The cloud tries again by itself.
     pub id: String,
-    /// The cause.
+    /// The cause, in the cloud's words.
+    pub cause: String,
+    /// The cause with the next step, for an apply that stops.
     pub error: Error,
     /// Whether the cause usually ends by itself, because an earlier change is not visible everywhere yet.
     pub is_temporary: bool,

@@ -214,7 +214,7 @@ fn allowing_statements<'p>(policy: &'p Json, permission: &Permission) -> Vec<&'p
     statements.collect()
 }
 
-/// Records in the ledger who sent a request (`UserAgent`), the permissions that it needs with each statement that allows them
+/// Records in the ledger the permissions that a request needs with each statement that allows them
 /// (`Allowed`, as `SID ACTION`), and those that no statement allows (`Denied`).
 pub(crate) fn record(policy: &Json, request: &Request, account: &str, ticket: &Ticket) {
     let (mut allowed, mut denied) = (Vec::new(), Vec::new());
@@ -227,8 +227,6 @@ pub(crate) fn record(policy: &Json, request: &Request, account: &str, ticket: &T
             denied.push(permission.action);
         }
     }
-    let agent = request.headers.get(http::header::USER_AGENT).and_then(|agent| agent.to_str().ok());
-    ticket.note("UserAgent", agent.unwrap_or_default());
     ticket.note("Allowed", allowed);
     ticket.note("Denied", denied);
 }

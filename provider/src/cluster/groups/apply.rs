@@ -116,6 +116,11 @@ impl ClusterContext<'_> {
 }
 
 impl AppliedGroups<'_> {
+    /// Returns one planned group of a pool, for the settings that all its groups share.
+    pub(super) fn any_spec(&self, pool: &str) -> Option<&GroupSpec> {
+        self.specs.get(pool)?.first()
+    }
+
     pub(super) async fn apply(&self, spec: &GroupSpec) -> Result<(), Diagnostics> {
         let (pool, zone) = (&spec.machine.pool, &spec.machine.zone);
         let applied = self.cluster_context.cloud().apply_group(&self.cluster_context.cluster_ref(), spec).await;

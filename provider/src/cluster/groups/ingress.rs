@@ -35,7 +35,7 @@ impl AppliedGroups<'_> {
         mut groups: Groups,
         expected: &mut ExpectedTargets,
     ) -> Result<Groups, Diagnostics> {
-        let Some(spec) = self.specs.get(pool).and_then(|specs| specs.first()).filter(|_| expected.count > 0) else {
+        let Some(spec) = self.any_spec(pool).filter(|_| expected.count > 0) else {
             return Ok(groups);
         };
         let mut wait = Wait::new(self, "Waiting for the ingress load balancer");
@@ -67,8 +67,7 @@ impl AppliedGroups<'_> {
 
     /// Returns the IDs of the machines of a pool that are healthy in all its target groups.
     async fn healthy_targets(&self, pool: &str, groups: &Groups) -> Result<BTreeSet<String>, Diagnostics> {
-        let spec = self.specs.get(pool).and_then(|specs| specs.first());
-        let Some(spec) = spec.filter(|spec| !spec.target_group_ids.is_empty()) else { return Ok(BTreeSet::new()) };
+        let Some(spec) = self.any_spec(pool).filter(|spec| !spec.target_group_ids.is_empty()) else { return Ok(BTreeSet::new()) };
         let mut ids: BTreeSet<String> =
             groups.of_pool(pool).flat_map(|group| &group.machines).map(|machine| machine.id.clone()).collect();
         for target_group in &spec.target_group_ids {

@@ -50,7 +50,7 @@ impl AppliedGroups<'_> {
 
     /// Taints the outdated nodes of a pool. Removes the taint from the others, which have it if a failed change was reverted.
     async fn taint_outdated(&self, pool: &str, groups: &Groups) -> Result<(), Diagnostics> {
-        let Some(spec) = self.specs.get(pool).and_then(|specs| specs.first()) else { return Ok(()) };
+        let Some(spec) = self.any_spec(pool) else { return Ok(()) };
         let nodes = self.operation.list_kubernetes_nodes().await.map_err(lifecycle_error)?;
         let machines: Vec<&GroupMachine> = groups.of_pool(pool).flat_map(|group| &group.machines).collect();
         let taint = [OUTDATED_TAINT.to_owned()];

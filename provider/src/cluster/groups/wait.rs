@@ -119,8 +119,7 @@ impl AppliedGroups<'_> {
             return Ok(None);
         };
         if failure.is_temporary {
-            // The other lines have advice for an apply that stops.
-            return Ok(failure.error.to_string().lines().next().map(str::to_owned));
+            return Ok(Some(failure.cause));
         }
         if failures.insert(failure.id) {
             tracing::warn!(group = group.id, error = %failure.error, "cannot launch an instance");

@@ -257,11 +257,15 @@ pub(super) async fn launch_failure(aws: &Aws, group: &str) -> Result<Option<Laun
     let ended = launches.filter(|launch| launch.end_time().is_some());
     let last = ended.max_by_key(|launch| launch.start_time().map(aws_smithy_types::DateTime::as_nanos));
     let failed = last.filter(|launch| launch.status_code() != Some(&ScalingActivityStatusCode::Successful));
-    Ok(failed.map(|launch| LaunchFailure {
-        id: launch.activity_id().unwrap_or_default().to_owned(),
-        error: launch_error(object, launch.status_message().unwrap_or("Auto Scaling gives no reason")),
-        // EC2 does not know a new profile for a while (hashicorp/terraform-provider-aws#31282).
-        is_temporary: launch.status_message().is_some_and(|cause| cause.contains("Invalid IAM Instance Profile")),
+    Ok(failed.map(|launch| {
+        let cause = launch.status_message().unwrap_or("Auto Scaling gives no reason");
+        LaunchFailure {
+            id: launch.activity_id().unwrap_or_default().to_owned(),
+            cause: cause.to_owned(),
+            error: launch_error(object, cause),
+            // EC2 does not know a new profile for a while (hashicorp/terraform-provider-aws#31282).
+            is_temporary: cause.contains("Invalid IAM Instance Profile"),
+        }
     }))
 }
 
