@@ -72,7 +72,7 @@ export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
 export NETWORK_ORACLE_CLI := $(CURDIR)/$(NETWORK_ORACLE)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
-.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests flux-diff release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
+.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests flux-diff dr-drill release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
 
 help: ## List these commands
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
@@ -112,7 +112,7 @@ lint-terraform: $(TFLINT)
 	@cd terraform && $(CURDIR)/$(TFLINT) --recursive --config "$$PWD/.tflint.hcl" --minimum-failure-severity=notice
 
 lint-shell:
-	@if command -v shellcheck >/dev/null; then shellcheck -x scripts/*.sh flux/components/*/*.sh flux/components/*/script/*.sh flux/database/scripts/*.sh acceptance-tests/engine/*.sh acceptance-tests/tests/flux_tree/fake/* .ci/run; \
+	@if command -v shellcheck >/dev/null; then shellcheck -x scripts/*.sh flux/components/*/*.sh flux/components/*/script/*.sh flux/database/scripts/*.sh acceptance-tests/engine/*.sh acceptance-tests/tests/flux_tree/fake/* acceptance-tests/tests/flux_tree/fake-database/* .ci/run; \
 	  else echo "skipped: shellcheck: it is not installed (Debian and Ubuntu: apt-get install shellcheck)"; fi
 
 lint-workflows: $(ACTIONLINT)
@@ -180,6 +180,9 @@ bench-run: $(KUSTOMIZE) $(KUBECTL) $(FLATE) $(TIME_PROVIDER) $(MACHINERY)
 	cargo bench --locked --workspace --bench configs
 	INFERADB_PROVIDER=$(CURDIR)/target/release/terraform-provider-inferadb cargo bench --locked --workspace --bench upgrade
 	FLATE_CLI=$(CURDIR)/$(FLATE) cargo bench --locked --workspace --bench fleet
+
+dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data
+	@scripts/dr-drill.sh
 
 release: ## Build and package the provider and the Flux plugin for this platform into .build/release
 	@rm -rf $(BUILD)/programs
