@@ -58,7 +58,7 @@ fn adds_the_sidecar_to_labelled_workloads() {
     }
     let mut kustomization = yaml("flux/clusters/prod-nyc1/apps.yaml");
     kustomization["spec"]["path"] = json!("./apps");
-    kustomization["spec"].as_object_mut().unwrap().remove("decryption");
+    kustomization["spec"].as_object_mut().unwrap().retain(|key, _| key != "decryption" && key != "components");
     let job = json!({"kustomization": kustomization, "objects": read("flux/clusters/prod-nyc1/cluster-settings.yaml")});
     let Some(answers) = answers_for("adds_the_sidecar_to_labelled_workloads", source.path(), &[job]) else { return };
     let objects = answers[0]["objects"].as_array().unwrap_or_else(|| panic!("{answers:?}"));

@@ -122,7 +122,7 @@ fn flux_builds_every_kustomization_of_every_cluster() {
     for cluster in clusters() {
         let kustomizations: BTreeSet<_> =
             objects.iter().filter(|object| object.cluster == cluster).map(|object| object.kustomization.as_str()).collect();
-        let expected = BTreeSet::from(["apps", "configs", "controllers", "flux-system", "operations", "sources"]);
+        let expected = BTreeSet::from(["apps", "configs", "controllers", "database", "flux-system", "operations", "sources"]);
         assert_eq!(kustomizations, expected, "{cluster}");
     }
 }
