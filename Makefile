@@ -41,6 +41,7 @@ KUBE_APISERVER := $(BUILD)/bin/kube-apiserver
 KUBECTL := $(BUILD)/bin/kubectl
 ETCD := $(BUILD)/bin/etcd
 NETWORK_ORACLE := $(BUILD)/bin/network-oracle
+KYVERNO := $(BUILD)/bin/kyverno
 FLATE := $(BUILD)/bin/flate
 TIME_PROVIDER := $(BUILD)/bin/terraform-provider-time
 
@@ -68,6 +69,7 @@ export HELM_CLI           := $(CURDIR)/$(HELM)
 export KUBE_APISERVER_CLI := $(CURDIR)/$(KUBE_APISERVER)
 export KUBECTL_CLI        := $(CURDIR)/$(KUBECTL)
 export ETCD_CLI           := $(CURDIR)/$(ETCD)
+export KYVERNO_CLI        := $(CURDIR)/$(KYVERNO)
 export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
 export NETWORK_ORACLE_CLI := $(CURDIR)/$(NETWORK_ORACLE)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
@@ -159,6 +161,13 @@ flux-diff: $(KUSTOMIZE) $(HELM) $(CHARTS) ## Show what changed in each cluster s
 	@scripts/need.sh rust
 	@$(CARGO_BUILD) --quiet --bin flux-inferadb
 	@target/debug/flux-inferadb diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
+
+.PHONY: flux-policies
+flux-policies: $(KYVERNO) $(KUSTOMIZE) $(HELM) $(CHARTS) $(ETCD) $(KUBE_APISERVER) ## Test the admission policies with Kyverno (TEST=name selects some)
+	@scripts/need.sh rust go
+	$(CARGO_BUILD) --bin flux-inferadb
+	cd acceptance-tests/tools/kyverno && FLUX_INFERADB_CLI=$(CURDIR)/target/debug/flux-inferadb CGO_ENABLED=0 \
+	  go test -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w' -vet=off -count=1 -run '$(TEST)' .
 
 flux-full: ## Validate flux/ against a temporary Kubernetes API server
 	@scripts/flux-full.sh
@@ -268,6 +277,12 @@ $(FLUX_ORACLE) $(CRD_ORACLE) $(NETWORK_ORACLE):
 $(MACHINERY): $(BUILD)/machinery/%: acceptance-tests/tools/machinery/%.mod acceptance-tests/tools/machinery/main.go
 	@scripts/need.sh go
 	@cd $(<D) && $(GO_BUILD) -modfile=$*.mod -o $(CURDIR)/$@ .
+	@touch $@
+
+$(KYVERNO): acceptance-tests/tools/kyverno/go.mod acceptance-tests/tools/kyverno/go.sum
+	@scripts/need.sh go
+	@echo "Building Kyverno's CLI (a few minutes, once)"
+	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ github.com/kyverno/kyverno/cmd/cli/kubectl-kyverno
 	@touch $@
 
 # flate needs a newer Go than the other tools.
