@@ -7,6 +7,7 @@
     reason = "a failed assumption fails the test and names the line"
 )]
 
+mod apps;
 mod aws;
 mod backup_credentials;
 mod bootstrap;
@@ -16,6 +17,7 @@ mod database_scripts;
 mod dr_drill;
 mod foundation;
 mod gateway;
+mod image_updates;
 mod objects;
 mod oracle;
 mod quotas;

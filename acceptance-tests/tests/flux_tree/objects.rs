@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 
-use crate::tree::{BuiltObject, built_objects, clusters, files};
+use crate::tree::{BuiltObject, built_objects, clusters};
 
 /// The pod template of a workload or a CronJob.
 fn pod_template(object: &Json) -> Option<&Json> {
@@ -77,26 +77,6 @@ fn containers_have_resource_requests_and_a_pinned_image() {
     assert!(count > 0);
 }
 
-#[test]
-fn our_images_are_updated_by_an_existing_policy() {
-    let files = files("flux");
-    let manifests = || files.iter().filter(|(name, _)| !name.starts_with("plugins/"));
-    let policies: BTreeSet<_> = manifests()
-        .flat_map(|(_, text)| text.split("---\n"))
-        .filter(|document| document.contains("\nkind: ImagePolicy\n"))
-        .map(|document| document.split("\n  name: ").nth(1).unwrap().split('\n').next().unwrap())
-        .collect();
-    let mut count = 0;
-    for (name, text) in manifests().filter(|(name, _)| !name.contains("updates")) {
-        for line in text.lines().filter(|line| line.trim_start().starts_with("image: ghcr.io/inferadb/")) {
-            count += 1;
-            let policy = line.split(r#"# {"$imagepolicy": "flux-system:"#).nth(1).and_then(|rest| rest.strip_suffix("\"}"));
-            assert!(policy.is_some_and(|policy| policies.contains(policy)), "flux/{name}: no ImagePolicy updates {line}");
-        }
-    }
-    assert!(count > 0);
-}
-
 /// A merge that removes a file by accident must not delete the network, Flux or the content of a namespace, and must not open a namespace.
 #[test]
 fn essential_objects_are_never_pruned() {
@@ -129,24 +109,5 @@ fn essential_objects_are_never_pruned() {
             expected.insert(("FoundationDBBackup", "inferadb-fdb"));
         }
         assert_eq!(protected, expected, "{cluster}");
-    }
-}
-
-/// Engines with in-memory storage do not share data, so two of them would answer differently.
-#[test]
-fn an_engine_with_in_memory_storage_has_one_replica() {
-    let Some(objects) = built_objects("an_engine_with_in_memory_storage_has_one_replica") else { return };
-    for cluster in clusters() {
-        let of_kind = |kind: &str| -> Vec<&BuiltObject> {
-            objects.iter().filter(|built| built.cluster == cluster && built.kind() == kind).collect()
-        };
-        let in_memory = of_kind("ConfigMap").iter().any(|built| built.object["data"]["INFERADB__ENGINE__STORAGE"] == "memory");
-        let autoscaled = of_kind("HorizontalPodAutoscaler")
-            .iter()
-            .any(|built| built.object["spec"]["scaleTargetRef"]["name"] == "inferadb-engine");
-        let engine = of_kind("Deployment").into_iter().find(|built| built.name() == "inferadb-engine").unwrap();
-        let spec = &engine.object["spec"];
-        let single = spec["replicas"] == 1 && spec["strategy"]["type"] == "Recreate" && !autoscaled;
-        assert!(single || !in_memory, "{cluster}: {spec}");
     }
 }

@@ -43,6 +43,7 @@ fn incompatibilities(used: &Versions, versions: &Json) -> Vec<String> {
         ("Kubernetes", &used.kubernetes, on_kubernetes("envoy_gateway"), "Envoy Gateway"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("cluster_autoscaler"), "the cluster autoscaler"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("external_secrets"), "external-secrets"),
+        ("Kubernetes", &used.kubernetes, on_kubernetes("flagger"), "Flagger"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("kube_prometheus_stack"), "kube-prometheus-stack"),
         ("Kubernetes", &used.kubernetes, on_kubernetes("metrics_server"), "metrics-server"),
     ]
@@ -117,6 +118,8 @@ fn manifests_use_the_preferred_versions() {
         let source = yaml(&format!("flux/infrastructure/base/sources/{name}.yaml"));
         assert_eq!(source["spec"]["url"], versions[component]["chart"], "{name}");
     }
+    let flagger = &yaml("flux/infrastructure/base/controllers/flagger/source.yaml")["spec"];
+    assert_eq!([&flagger["url"], &flagger["ref"]["tag"]], [&versions["flagger"]["chart"], &versions["flagger"]["preferred"]]);
     let approver = read("flux/infrastructure/base/controllers/kubelet-serving-cert-approver/deployment.yaml");
     assert!(approver.contains(&format!("kubelet-serving-cert-approver:{}\n", preferred("kubelet_serving_cert_approver"))));
     let snapshots = read("flux/infrastructure/base/controllers/etcd-snapshots/cronjob.yaml");

@@ -12,7 +12,7 @@ spec:
     name: ${SECRET_STORE}
   data:
     - secretKey: tls.key
-      remoteRef: { key: engine, property: private-key }
+      remoteRef: { key: engine, property: private_key }
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
@@ -28,7 +28,7 @@ spec:
     name: ${SECRET_STORE}
   data:
     - secretKey: tls.key
-      remoteRef: { key: control, property: private-key }
+      remoteRef: { key: control, property: private_key }
 ---
 # Encrypts keys in the database, so all regions need the same one, and it must never change.
 apiVersion: external-secrets.io/v1
@@ -45,7 +45,7 @@ spec:
     name: ${SECRET_STORE}
   data:
     - secretKey: master.key
-      remoteRef: { key: control, property: master-key, decodingStrategy: Base64 }
+      remoteRef: { key: control, property: master_key, decodingStrategy: Base64 }
 ---
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
@@ -61,8 +61,8 @@ spec:
     name: ${SECRET_STORE}
   data:
     - secretKey: host
-      remoteRef: { key: control, property: smtp-host }
+      remoteRef: { key: control, property: smtp_host }
     - secretKey: username
-      remoteRef: { key: control, property: smtp-username }
+      remoteRef: { key: control, property: smtp_username }
     - secretKey: password
-      remoteRef: { key: control, property: smtp-password }
+      remoteRef: { key: control, property: smtp_password }

@@ -5,6 +5,7 @@
 mod changes;
 mod output;
 mod pruning;
+mod release_guide;
 #[path = "../support/mod.rs"]
 mod support;
 
