@@ -30,9 +30,12 @@ pub(crate) fn with_tree<T>(root: &Path, cache: &Cache, work: impl Fn(&Tree) -> T
         return Ok(work(&Tree::from_listing(root, files.as_deref())?));
     };
     std::thread::scope(|scope| {
-        let listing = scope.spawn(|| git::list_files(root));
+        let listing = std::thread::Builder::new().spawn_scoped(scope, || git::list_files(root));
         let result = work(&Tree::from_listing(root, Some(&previous))?);
-        let files = listing.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
+        let files = match listing {
+            Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?,
+            Err(_) => git::list_files(root)?,
+        };
         if files.as_deref() == Some(previous.as_str()) {
             return Ok(result);
         }

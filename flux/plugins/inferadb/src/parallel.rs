@@ -1,7 +1,7 @@
 //! Runs work on several threads.
 
 use std::sync::{Condvar, Mutex, OnceLock, PoisonError, mpsc};
-use std::thread::{JoinHandle, Scope};
+use std::thread::{Builder, JoinHandle, Scope};
 
 /// Cached, as reading the limits of control groups takes time.
 fn cores() -> usize {
@@ -48,15 +48,15 @@ type Job = Box<dyn FnOnce() + Send>;
 
 /// Runs jobs in the background, one after the other. Dropping it waits for all of them.
 #[derive(Default)]
-pub(crate) struct BackgroundQueue(OnceLock<(mpsc::Sender<Job>, JoinHandle<()>)>);
+pub(crate) struct BackgroundQueue(OnceLock<(mpsc::Sender<Job>, Option<JoinHandle<()>>)>);
 
 impl BackgroundQueue {
     pub(crate) fn run(&self, job: impl FnOnce() + Send + 'static) {
         let (sender, _) = self.0.get_or_init(|| {
             let (sender, jobs) = mpsc::channel::<Job>();
-            (sender, std::thread::spawn(move || jobs.into_iter().for_each(|job| job())))
+            (sender, Builder::new().spawn(move || jobs.into_iter().for_each(|job| job())).ok())
         });
-        // If the thread has panicked, runs the job here.
+        // If the thread did not start or has panicked, runs the job here.
         if let Err(mpsc::SendError(job)) = sender.send(Box::new(job)) {
             job();
         }
@@ -65,7 +65,7 @@ impl BackgroundQueue {
 
 impl Drop for BackgroundQueue {
     fn drop(&mut self) {
-        if let Some((sender, thread)) = self.0.take() {
+        if let Some((sender, Some(thread))) = self.0.take() {
             drop(sender);
             let _ = thread.join();
         }
@@ -119,7 +119,8 @@ fn map_on_threads<T, R: Send>(threads: usize, items: impl Iterator<Item = T> + S
 /// Runs `run` on several threads, including this one. Each thread starts the next, as starting one takes time.
 fn start_threads<'scope>(scope: &'scope Scope<'scope, '_>, threads: usize, run: &'scope (impl Fn() + Sync)) {
     if threads > 1 {
-        scope.spawn(move || start_threads(scope, threads - 1, run));
+        // If it fails, the threads that run already do the work.
+        let _ = Builder::new().spawn_scoped(scope, move || start_threads(scope, threads - 1, run));
     }
     run();
 }

@@ -124,8 +124,14 @@ fn output_within(command: &mut Command, input: Stdio, limits: Limits) -> Result<
             let advice = "Install it, or add its folder to PATH.";
             Error::Program { program: program.clone(), source, advice }
         })?;
-        read_in_background(child.stdout.take(), Stream::Output, limits.bytes, &sender);
-        read_in_background(child.stderr.take(), Stream::Error, limits.bytes, &sender);
+        let reading = read_in_background(child.stdout.take(), Stream::Output, limits.bytes, &sender)
+            .and_then(|()| read_in_background(child.stderr.take(), Stream::Error, limits.bytes, &sender));
+        if let Err(source) = reading {
+            let _ = child.kill();
+            let _ = child.wait();
+            let advice = "No thread could be started to read its output. Raise the limit on processes or memory.";
+            return Err(Error::Program { program, source, advice });
+        }
         let mut resources = resources();
         resources.next_id += 1;
         let id = resources.next_id;
@@ -202,22 +208,24 @@ fn read_in_background(
     stream: Stream,
     max: u64,
     sender: &mpsc::Sender<(Stream, Vec<u8>)>,
-) {
-    let Some(pipe) = pipe else { return };
+) -> std::io::Result<()> {
+    let Some(pipe) = pipe else { return Ok(()) };
     let sender = sender.clone();
-    std::thread::spawn(move || {
+    std::thread::Builder::new().spawn(move || {
         let mut text = Vec::new();
         let _ = pipe.take(max + 1).read_to_end(&mut text);
         let _ = sender.send((stream, text));
-    });
+    })?;
+    Ok(())
 }
 
 /// Cleans up and exits after SIGHUP, SIGINT and SIGTERM.
 #[cfg(unix)]
 pub(crate) fn handle_signals() {
     use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-    let Ok(mut signals) = signal_hook::iterator::Signals::new([SIGHUP, SIGINT, SIGTERM]) else { return };
-    std::thread::spawn(move || {
+    let Ok(mut signals) = signal_hook::iterator::Signals::new(std::iter::empty::<i32>()) else { return };
+    let handle = signals.handle();
+    let thread = std::thread::Builder::new().spawn(move || {
         let Some(signal) = signals.forever().next() else { return };
         let _guard = CLEANUP_LOCK.write().unwrap_or_else(PoisonError::into_inner);
         let mut resources = resources();
@@ -231,6 +239,12 @@ pub(crate) fn handle_signals() {
         #[allow(clippy::exit, reason = "the other threads wait for the lock")]
         std::process::exit(128 + signal);
     });
+    // Without the thread, signals must keep their default action, or nothing would end the plugin.
+    if thread.is_ok() {
+        for signal in [SIGHUP, SIGINT, SIGTERM] {
+            let _ = handle.add_signal(signal);
+        }
+    }
 }
 
 /// Other systems end the child processes of a console themselves.

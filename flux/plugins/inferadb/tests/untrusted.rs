@@ -50,6 +50,19 @@ fn names(repo: &Repo, helm: &str) -> Vec<String> {
 }
 
 #[test]
+fn fails_without_a_panic_if_no_thread_can_start() {
+    let repo = repo("", MAP);
+    repo.commit();
+    // No system has the memory for such a stack.
+    let mut plugin = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"));
+    plugin.env("RUST_MIN_STACK", (1_u64 << 60).to_string()).env("FLUX_INFERADB_CACHE", repo.cache());
+    plugin.env("KUSTOMIZE", support::built("KUSTOMIZE_CLI", "kustomize"));
+    let output = plugin.arg("build").current_dir(repo.path()).output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(2) && error.contains("No thread could be started"), "{}: {error}", output.status);
+}
+
+#[test]
 fn release_names_cannot_be_options_of_helm() {
     let Some(helm) = helm() else { return };
     let outside = tempfile::tempdir().unwrap();
