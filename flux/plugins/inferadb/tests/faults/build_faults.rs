@@ -94,7 +94,9 @@ fn nested(tree: &mut Tree, rng: &mut Rng) -> Expected {
 }
 
 fn twice(tree: &mut Tree, rng: &mut Rng) -> Expected {
-    let location = rng.choose(&plain_lines(tree));
+    // kustomize accepts an annotation twice.
+    let lines: Vec<Location> = plain_lines(tree).into_iter().filter(|location| !location.text.contains(".io/")).collect();
+    let location = rng.choose(&lines);
     tree.insert(&location, &location.text.clone()).expect_finding("build")
 }
 
@@ -258,7 +260,7 @@ fn each_other(tree: &mut Tree, rng: &mut Rng) -> Expected {
 
 fn unknown_field(tree: &mut Tree, rng: &mut Rng) -> Expected {
     // Only the folder of a Flux Kustomization, as kustomize itself refuses unknown fields elsewhere.
-    let environments = ["dev", "staging", "production"];
+    let environments = ["dev", "production"];
     let parts = ["apps/{}/", "infrastructure/{}/controllers/", "infrastructure/{}/configs/"];
     let environment = rng.choose(&environments);
     let file = format!("flux/{}kustomization.yaml", rng.choose(&parts).replace("{}", environment));
@@ -269,7 +271,7 @@ fn unknown_field(tree: &mut Tree, rng: &mut Rng) -> Expected {
 
 fn empty(tree: &mut Tree, rng: &mut Rng) -> Expected {
     let location = rng.choose(&in_kustomizations(tree, |line| line == "spec:"));
-    for environment in ["dev", "staging", "production"] {
+    for environment in ["dev", "production"] {
         tree.add_file(&format!("flux/nothing/{environment}/kustomization.yaml"), "resources: []");
     }
     let text = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata:\n  name: nothing\n  namespace: flux-system\nspec:\n  path: ./flux/nothing/ENVIRONMENT\n  prune: true\n  interval: 1h\n  sourceRef:\n    kind: SYNC_KIND\n    name: flux-system";

@@ -1,4 +1,4 @@
-//! Injects faults into a copy of this repository's Flux tree, and expects `flux inferadb validate` to report exactly these. The
+//! Injects faults into a fleet of two clusters, and expects `flux inferadb validate` to report exactly these. The
 //! locations are random; `FAULTS_SEED=7` chooses others.
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]

@@ -248,7 +248,7 @@ fn mistyped_field(tree: &mut Tree, rng: &mut Rng) -> Expected {
 }
 
 fn unlisted_value(tree: &mut Tree, rng: &mut Rng) -> Expected {
-    let fields = ["    mode: enabled", "  eventSeverity: ", "  type: slack", "  type: pagerduty", "    operation: copy"];
+    let fields = ["    mode: enabled", "  eventSeverity: ", "  type: slack", "  type: pagerduty"];
     let location = rng.choose(&tree.lines(|_, line| fields.iter().any(|field| line.starts_with(field))));
     tree.misspell(&location);
     location.expect_finding("schema")

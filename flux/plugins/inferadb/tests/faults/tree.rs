@@ -1,4 +1,4 @@
-//! A copy of the Flux tree. Faults edit its lines, as a person would.
+//! A copy of the fleet in `fleet/`, where `==> PATH` starts a file. Faults edit its lines, as a person would.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -68,23 +68,13 @@ pub(crate) struct Tree {
 }
 
 impl Tree {
-    /// Reads the Flux tree of this repository.
+    /// Reads the fleet. It is not stored as YAML files, or the plugin would find its clusters in this repository.
     pub(crate) fn read() -> Self {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-        let mut files = BTreeMap::new();
-        let mut folders = vec!["flux".to_owned()];
-        while let Some(folder) = folders.pop() {
-            for entry in std::fs::read_dir(root.join(&folder)).unwrap().map(Result::unwrap) {
-                let path = format!("{folder}/{}", entry.file_name().to_str().unwrap());
-                if entry.file_type().unwrap().is_dir() {
-                    // No cluster uses the components, so a fault in them has no effect.
-                    if path != "flux/plugins" && path != "flux/components" {
-                        folders.push(path);
-                    }
-                } else if entry.path().extension().is_some_and(|extension| extension == "yaml") {
-                    let text = std::fs::read_to_string(entry.path()).unwrap();
-                    files.insert(path, text.lines().map(str::to_owned).collect());
-                }
+        let mut files: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for entry in std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/faults/fleet")).unwrap() {
+            for file in std::fs::read_to_string(entry.unwrap().path()).unwrap().split("==> ").skip(1) {
+                let mut lines = file.lines().map(str::to_owned);
+                files.insert(lines.next().unwrap(), lines.collect());
             }
         }
         Tree { before: files.clone(), files }
