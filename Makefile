@@ -53,7 +53,7 @@ PROVIDER := --bin terraform-provider-inferadb
 RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '$(CHARTS)/{{.Chart}}-{{.Version}}'
 
 # Tests that `cargo test` skips because they need Terraform, a sandbox or an API server.
-ON_DEMAND := --test server_side --test acceptance --test terraform_tree --test dev_environment --test interrupted_applies --test docker_lifecycle --test aws_lifecycle
+ON_DEMAND := --test server_side --test network_equality --test acceptance --test terraform_tree --test dev_environment --test interrupted_applies --test docker_lifecycle --test aws_lifecycle
 
 # Without inlining (-l) and with fewer garbage collections, Go compiles in 60 % of the time. All programs use the same flags and the same
 # versions of libraries (scripts/align-go-tools.sh), so that Go compiles each library once.

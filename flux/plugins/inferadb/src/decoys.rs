@@ -5,6 +5,9 @@
 
 use serde_json::Value;
 
+/// Replaces secret values in the output.
+pub(crate) const MASK: &str = "***";
+
 /// Longer than most secrets, and without the separators that functions split text at.
 const TEXT: &str = "zqzqzqzqzqzqzqzqzqzqzqzqzqzqzqzqzqzqzqz";
 const NUMBERS: [i64; 2] = [1_000_003, 1_000_033];

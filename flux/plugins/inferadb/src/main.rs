@@ -3,7 +3,7 @@
 //! `cli` parses the arguments and `commands` runs the command. Most commands build the clusters first (`fleet`): starting at a
 //! cluster's root Kustomization (`clusters`), each Kustomization is rendered by kustomize (`render`) and post-processed as
 //! kustomize-controller does (`post_build`). ResourceSets are rendered by `resource_set`, and Helm releases by `helm`. `checks`
-//! contains the rules of `validate`.
+//! contains the rules of `validate`, and `network` evaluates network policies for `diff`.
 
 use std::process::ExitCode;
 
@@ -35,6 +35,7 @@ mod listing;
 mod location;
 mod locator;
 mod namespace_overrides;
+mod network;
 mod object;
 mod output;
 mod parallel;

@@ -96,6 +96,7 @@ pub(crate) enum GraphOutput {
 ///
 /// Compares the objects that Flux applies before and after the change. Deleted objects come first, starting with those that hold
 /// data. Values of Secrets are masked. If a Kustomization fails to build in either revision, its objects are not compared.
+/// Network access that the change opens or closes is listed after the objects.
 ///
 /// Exit codes: 0 if all objects were compared, 1 if there are changes and `--exit-code` is set, 2 if a Kustomization fails to
 /// build or the command fails.
@@ -122,6 +123,9 @@ pub(crate) struct DiffArgs {
     /// Exit with code 1 if there are changes
     #[arg(long)]
     pub(crate) exit_code: bool,
+    /// List each network connection that opens or closes, instead of a summary
+    #[arg(long)]
+    pub(crate) connections: bool,
     /// Labels and annotations to ignore, or `''` for none [default: those that change with every version of a chart]
     #[arg(long, value_name = "KEY", value_delimiter = ',')]
     pub(crate) strip: Vec<String>,

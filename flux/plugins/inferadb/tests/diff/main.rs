@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 
 mod changes;
+mod network;
 mod output;
 mod pruning;
 mod release_guide;

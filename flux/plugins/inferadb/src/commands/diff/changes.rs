@@ -1,5 +1,6 @@
 //! The changes of a cluster, which `terminal` and `markdown` print.
 
+use crate::network::Report;
 use crate::object::ObjectId;
 
 /// A change of one object.
@@ -145,6 +146,7 @@ pub(super) struct ClusterChanges {
     pub(super) objects: Vec<Change>,
     pub(super) failures: Vec<Failure>,
     pub(super) images: Vec<ImageChange>,
+    pub(super) network: Report,
     pub(super) notes: Vec<String>,
 }
 

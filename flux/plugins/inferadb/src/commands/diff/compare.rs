@@ -9,21 +9,30 @@ use super::changes::{Change, ChangeKind, ClusterChanges, Failure};
 use super::ignored_metadata::IgnoredMetadata;
 use super::images::image_changes;
 use super::mask::mask_secrets;
+use super::network::access_changes;
 use super::pruning::{self, DataLoss, Fate, fate};
 use super::side::{AppliedObject, Side};
 use crate::fleet::{Applier, Cluster};
+use crate::network::{Detail, Report};
 use crate::object::ObjectId;
 use crate::yaml;
 
 const OLD: &str = "the old revision";
 const NEW: &str = "the new revision";
 
-pub(super) fn compare(name: &str, old: Option<&Cluster>, new: Option<&Cluster>, ignored: &IgnoredMetadata) -> ClusterChanges {
+pub(super) fn compare(
+    name: &str,
+    old: Option<&Cluster>,
+    new: Option<&Cluster>,
+    ignored: &IgnoredMetadata,
+    detail: Detail,
+) -> ClusterChanges {
     let mut changes = ClusterChanges {
         name: name.to_owned(),
         objects: Vec::new(),
         failures: Vec::new(),
         images: Vec::new(),
+        network: Report::default(),
         notes: Vec::new(),
     };
     if new.is_none() {
@@ -37,6 +46,7 @@ pub(super) fn compare(name: &str, old: Option<&Cluster>, new: Option<&Cluster>, 
     comparison.add_notes(&mut changes);
     changes.objects.sort_by(|one, other| (&one.kind, &one.id).cmp(&(&other.kind, &other.id)));
     changes.images = image_changes(&comparison.before, &comparison.after);
+    changes.network = access_changes(&comparison.before, &comparison.after, &changes, detail);
     changes
 }
 

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::changes::{Change, ChangeKind, ClusterChanges};
 use crate::escape::{escape_line, escape_lines};
+use crate::network::Report;
 
 /// GitHub allows 65,536 characters in a comment.
 const MAX_LENGTH: usize = 60_000;
@@ -32,6 +33,13 @@ pub(super) fn format(clusters: &[ClusterChanges]) -> String {
             let label = change.kind.label();
             let label = if change.kind.may_lose_data() { format!(":warning: **{label}**") } else { label.to_owned() };
             let _ = writeln!(out, "- {label}: {} ({})", code(&change.id.to_string()), change.details(code));
+        }
+        for line in network_lines(&cluster.network) {
+            if out.len() + line.len() > MAX_LENGTH {
+                omitted += 1;
+            } else {
+                out.push_str(&line);
+            }
         }
         for image in &cluster.images {
             let _ = writeln!(out, "- image {}: {} → {}", code(&image.name), code(&image.old), code(&image.new));
@@ -69,6 +77,14 @@ fn summary_row(cluster: &ClusterChanges) -> String {
     let not_compared: usize = cluster.failures.iter().map(|failure| failure.objects).sum();
     let name = escape_markdown(&cluster.name);
     format!("| {name} | {created} | {changed} | {moved} | {deleted} | {orphaned} | {not_compared} |\n")
+}
+
+fn network_lines(report: &Report) -> impl Iterator<Item = String> {
+    let changes = report.changes.iter().map(|change| {
+        let (from, to, ports) = (code(&change.from), code(&change.to), escape_markdown(&change.ports));
+        format!("- **{}** {from} → {to}: {ports}\n", change.effect.label())
+    });
+    changes.chain(report.notes.iter().map(|note| format!("- network: {}\n", escape_markdown(note))))
 }
 
 fn collapsible_diff(change: &Change) -> String {

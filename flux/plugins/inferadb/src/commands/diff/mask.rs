@@ -2,9 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::decoys::MASK;
 use crate::object::Object;
-
-const MASK: &str = "***";
 
 /// An object, with its decoy: the same object with other values for secrets. What differs in the decoy comes from a secret.
 type WithDecoy<'o> = (&'o Object, Option<&'o Value>);

@@ -8,6 +8,7 @@ mod ignored_metadata;
 mod images;
 mod markdown;
 mod mask;
+mod network;
 mod pruning;
 mod side;
 mod terminal;
@@ -23,6 +24,7 @@ use crate::clusters::UnbuiltCluster;
 use crate::error::{Error, Result};
 use crate::escape::escape_line;
 use crate::fleet::Cluster;
+use crate::network::Detail;
 use crate::output::{has_colors, print, print_error, print_warning};
 use crate::program::git;
 use crate::tree::Tree;
@@ -58,7 +60,8 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     if old.iter().chain(&new).all(Cluster::is_empty) {
         return Err(Error::Usage("there is nothing to compare: all clusters are empty in both revisions".to_owned()));
     }
-    let changes = compare_clusters(&old, &new, &IgnoredMetadata::new(&args.strip));
+    let detail = if args.connections { Detail::EachConnection } else { Detail::Summary };
+    let changes = compare_clusters(&old, &new, &IgnoredMetadata::new(&args.strip), detail);
     print(&match args.output {
         DiffOutput::Terminal => terminal::format(&changes, has_colors()),
         DiffOutput::Markdown => markdown::format(&changes),
@@ -119,7 +122,7 @@ fn select(
 }
 
 /// Compares each cluster with the one in the same folder, or else with the one that has its name.
-fn compare_clusters(old: &[Cluster], new: &[Cluster], ignored: &IgnoredMetadata) -> Vec<ClusterChanges> {
+fn compare_clusters(old: &[Cluster], new: &[Cluster], ignored: &IgnoredMetadata, detail: Detail) -> Vec<ClusterChanges> {
     let has_moved = |cluster: &Cluster| !new.iter().any(|new| new.folder == cluster.folder);
     let find_old = |new: &Cluster| {
         let in_folder = old.iter().find(|old| old.folder == new.folder);
@@ -130,7 +133,7 @@ fn compare_clusters(old: &[Cluster], new: &[Cluster], ignored: &IgnoredMetadata)
     let deleted = old.iter().filter(is_deleted).map(|old| (old.name.as_str(), Some(old), None));
     let mut all: Vec<_> = pairs.iter().map(|(old, new)| (new.name.as_str(), *old, Some(*new))).chain(deleted).collect();
     all.sort_by_key(|(name, ..)| *name);
-    all.into_iter().map(|(name, old, new)| compare::compare(name, old, new, ignored)).collect()
+    all.into_iter().map(|(name, old, new)| compare::compare(name, old, new, ignored, detail)).collect()
 }
 
 /// Returns the files of a revision.

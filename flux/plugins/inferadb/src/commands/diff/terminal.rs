@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::changes::{Change, ChangeKind, ClusterChanges};
 use crate::escape::escape_line;
+use crate::network::Effect;
 
 const RED: &str = "\x1b[31m";
 const GREEN: &str = "\x1b[32m";
@@ -36,6 +37,14 @@ pub(super) fn format(clusters: &[ClusterChanges], has_colors: bool) -> String {
                 };
                 let _ = writeln!(out, "      {}", paint(color, &escape_diff_line(line)));
             }
+        }
+        for change in &cluster.network.changes {
+            let color = if change.effect == Effect::Opens { YELLOW } else { RED };
+            let text = format!("{:6}  {} → {}  {}", change.effect.label(), change.from, change.to, change.ports);
+            let _ = writeln!(out, "  {}", paint(color, &escape_line(&text)));
+        }
+        for note in &cluster.network.notes {
+            let _ = writeln!(out, "  network: {}", escape_line(note));
         }
         for image in &cluster.images {
             let _ = writeln!(out, "  {}", escape_line(&format!("image {}: {} → {}", image.name, image.old, image.new)));

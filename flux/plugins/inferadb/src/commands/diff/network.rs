@@ -1,0 +1,61 @@
+//! Passes to `crate::network` what is in a cluster before and after the change. That is not always what is in Git: orphaned
+//! objects stay, and suspended Kustomizations apply nothing.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::changes::{ChangeKind, ClusterChanges};
+use super::mask::mask_secrets;
+use super::side::{AppliedObject, Side};
+use crate::network::{self, Detail, Report, Versions};
+use crate::object::ObjectId;
+
+/// Namespaces that exist without a manifest.
+const SYSTEM_NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
+
+pub(super) fn access_changes(before: &Side<'_>, after: &Side<'_>, changes: &ClusterChanges, detail: Detail) -> Report {
+    let is_relevant =
+        |applied: &&AppliedObject<'_>| network::is_relevant(applied.object) && !applied.applier.spec()["kubeConfig"].is_object();
+    let is_changed = |id: &ObjectId| before.objects.get(id).iter().chain(&after.objects.get(id)).any(is_relevant);
+    // A new cluster has no access to compare with.
+    if before.objects.is_empty() || !changes.objects.iter().any(|change| is_changed(&change.id)) {
+        return Report::default();
+    }
+    let kinds: BTreeMap<&ObjectId, &ChangeKind> = changes.objects.iter().map(|change| (&change.id, &change.kind)).collect();
+    let ids: BTreeSet<&ObjectId> = before.objects.keys().chain(after.objects.keys()).collect();
+    let mut objects = Vec::new();
+    for id in ids {
+        let (old, new) = (before.objects.get(id).filter(is_relevant), after.objects.get(id).filter(is_relevant));
+        let new = new.filter(|new| !after.is_suspended(new.applier));
+        let (old, new) = match kinds.get(id) {
+            Some(ChangeKind::Deleted | ChangeKind::DeletedAtRisk | ChangeKind::DeletedWithData) => (old, None),
+            Some(ChangeKind::Created) => (None, new),
+            // If a side failed to build, its objects count as unchanged.
+            _ => (old.or(new), new.or(old)),
+        };
+        if old.or(new).is_some() {
+            objects.push(versions(id, old, new));
+        }
+    }
+    let is_new_namespace = |id: &ObjectId| {
+        let uses = |applied: &AppliedObject<'_>| {
+            applied.object.namespace() == id.name || applied.object.0["spec"]["targetNamespace"] == id.name
+        };
+        id.kind == "Namespace" && !SYSTEM_NAMESPACES.contains(&id.name.as_str()) && !before.objects.values().any(uses)
+    };
+    let created = changes.objects.iter().filter(|change| change.kind == ChangeKind::Created && is_new_namespace(&change.id));
+    let mut report = network::compare(&objects, &created.map(|change| change.id.name.as_str()).collect(), detail);
+    if !report.changes.is_empty() && !changes.failures.is_empty() {
+        report.notes.push("not evaluated: policies in what is not compared".to_owned());
+    }
+    report
+}
+
+fn versions<'c>(id: &'c ObjectId, old: Option<&AppliedObject<'c>>, new: Option<&AppliedObject<'c>>) -> Versions<'c> {
+    if [old, new].iter().flatten().all(|applied| applied.decoy.is_none()) {
+        return Versions { id, values: [old, new].map(|applied| applied.map(|applied| Cow::Borrowed(&applied.object.0))) };
+    }
+    let [old, new] = [old, new].map(|applied| applied.map(|applied| (applied.object, applied.decoy)));
+    let (old, new) = mask_secrets(old, new);
+    Versions { id, values: [old, new].map(|value| (!value.is_null()).then_some(Cow::Owned(value))) }
+}
