@@ -190,8 +190,8 @@ bench-run: $(KUSTOMIZE) $(KUBECTL) $(FLATE) $(TIME_PROVIDER) $(MACHINERY)
 	INFERADB_PROVIDER=$(CURDIR)/target/release/terraform-provider-inferadb cargo bench --locked --workspace --bench upgrade
 	FLATE_CLI=$(CURDIR)/$(FLATE) cargo bench --locked --workspace --bench fleet
 
-dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data
-	@scripts/dr-drill.sh
+dr-drill: $(HELM) ## Replicate staging to a temporary region on AWS, and compare the data (STEP=clean-up after a kill)
+	@exports=$$(scripts/mirror.sh) && eval "$$exports" && PATH=$(CURDIR)/$(BUILD)/bin:$$PATH exec scripts/dr-drill.sh $(STEP)
 
 release: ## Build and package the provider and the Flux plugin for this platform into .build/release
 	@rm -rf $(BUILD)/programs

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use crate::tree::{files, read, yaml};
 
 /// Commands that prepare a runner.
-const PREPARATIONS: [&str; 2] = ["sudo apt-get ", "gpg --batch --import "];
+const PREPARATIONS: [&str; 3] = ["sudo apt-get ", "gpg --batch --import ", "printenv "];
 
 /// Returns each step of all workflows and actions, with its file.
 fn steps() -> Vec<(String, Json)> {
