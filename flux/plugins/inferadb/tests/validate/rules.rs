@@ -215,3 +215,23 @@ apps/kustomization.yaml:11: kustomization: Kustomization.kustomize.toolkit.fluxc
     let finding = "clusters/one/all.yaml:19: kustomization: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps: contains no objects";
     assert!(ran.out.contains(finding), "{}", ran.out);
 }
+
+#[test]
+fn a_cluster_wide_policy_denies_in_the_namespaces_that_it_selects() {
+    for (expression, is_open) in [
+        ("{key: io.kubernetes.pod.namespace, operator: Exists}", false),
+        ("{key: io.kubernetes.pod.namespace, operator: NotIn, values: [kube-system]}", false),
+        ("{key: io.kubernetes.pod.namespace, operator: NotIn, values: [kube-system, web]}", true),
+        ("{key: app, operator: Exists}", true),
+    ] {
+        let policy = format!(
+            "apiVersion: cilium.io/v2\nkind: CiliumClusterwideNetworkPolicy\nmetadata: {{name: deny}}\n\
+             spec: {{endpointSelector: {{matchExpressions: [{expression}]}}, ingress: [{{}}]}}\n"
+        );
+        let repo = repo();
+        let infra = INFRA.replacen("  podSelector: {}", "  podSelector: {matchLabels: {a: b}}", 1);
+        repo.write("infra/all.yaml", &format!("{infra}---\n{policy}"));
+        let out = validate(&repo, &[]).out;
+        assert_eq!(out.contains(": default-deny: "), is_open, "{expression}: {out}");
+    }
+}
