@@ -53,7 +53,7 @@ PROVIDER := --bin terraform-provider-inferadb
 RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '$(CHARTS)/{{.Chart}}-{{.Version}}'
 
 # Tests that `cargo test` skips because they need Terraform, a sandbox or an API server.
-ON_DEMAND := --test server_side --test network_equality --test acceptance --test terraform_tree --test dev_environment --test interrupted_applies --test docker_lifecycle --test aws_lifecycle
+ON_DEMAND := --test server_side --test network_access --test network_equality --test acceptance --test terraform_tree --test dev_environment --test interrupted_applies --test docker_lifecycle --test aws_lifecycle
 
 # Without inlining (-l) and with fewer garbage collections, Go compiles in 60 % of the time. All programs use the same flags and the same
 # versions of libraries (scripts/align-go-tools.sh), so that Go compiles each library once.
@@ -74,7 +74,7 @@ export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
 export NETWORK_ORACLE_CLI := $(CURDIR)/$(NETWORK_ORACLE)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
-.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-full flux-full-tests flux-diff dr-drill release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
+.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-network flux-full flux-full-tests flux-diff dr-drill release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
 
 help: ## List these commands
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
@@ -168,6 +168,10 @@ flux-policies: $(KYVERNO) $(KUSTOMIZE) $(HELM) $(CHARTS) $(ETCD) $(KUBE_APISERVE
 	$(CARGO_BUILD) --bin flux-inferadb
 	cd acceptance-tests/tools/kyverno && FLUX_INFERADB_CLI=$(CURDIR)/target/debug/flux-inferadb CGO_ENABLED=0 \
 	  go test -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w' -vet=off -count=1 -run '$(TEST)' .
+
+flux-network: $(KUSTOMIZE) $(HELM) $(CHARTS) $(NETWORK_ORACLE) ## Evaluate network policies with Cilium's policy engine (TEST=name selects some)
+	@scripts/need.sh rust
+	cargo test --locked --workspace --no-fail-fast --test 'network_*' $(TEST)
 
 flux-full: ## Validate flux/ against a temporary Kubernetes API server
 	@scripts/flux-full.sh
