@@ -35,7 +35,7 @@ fn builds_this_repository_like_flux() {
     let tree = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
     let cache = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
-        .args(["build", "--output", "json", "--repo", tree])
+        .args(["build", "--output", "json", "--releases", "never", "--repo", tree])
         .env("KUSTOMIZE", built("KUSTOMIZE_CLI", "kustomize"))
         .env("FLUX_INFERADB_CACHE", cache.path())
         .output()
@@ -43,13 +43,13 @@ fn builds_this_repository_like_flux() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let ours: Value = serde_json::from_slice(&output.stdout).unwrap();
     let mut compared = 0;
-    let walked = oracle(&["walk", "-objects", tree], "");
+    let walked: Vec<Value> =
+        oracle(&["walk", "-objects", tree], "").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     for cluster in ours["clusters"].as_array().unwrap() {
         for kustomization in cluster["kustomizations"].as_array().unwrap() {
             let name = format!("{}/{}", kustomization["namespace"].as_str().unwrap(), kustomization["name"].as_str().unwrap());
             let theirs: Vec<Value> = walked
-                .lines()
-                .map(|line| serde_json::from_str::<Value>(line).unwrap())
+                .iter()
                 .filter(|line| line["cluster"] == cluster["name"])
                 .filter(|line| line["kustomization"] == name.as_str() || line["kustomization"] == kustomization["name"])
                 .map(|line| line["object"].clone())
@@ -58,7 +58,7 @@ fn builds_this_repository_like_flux() {
             assert_eq!(difference(&kustomization["objects"], &json!(theirs)), None, "{} {name}", cluster["name"]);
         }
     }
-    assert_eq!(compared, walked.lines().count());
+    assert_eq!(compared, walked.len());
     assert!(compared > 100, "only {compared} objects");
 }
 

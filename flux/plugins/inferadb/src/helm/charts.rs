@@ -86,9 +86,14 @@ pub(super) fn can_render(chart: &Tree, version: &str) -> bool {
     // Tags in registries contain `_` instead of `+`.
     let normalized = |version: &str| version.trim_start_matches('v').replace('_', "+");
     let metadata = chart.text("Chart.yaml").ok().and_then(|text| yaml::parse_one(&text).ok()).map(|node| node.to_json());
-    let is_version =
-        metadata.is_some_and(|metadata| metadata["version"].as_str().is_some_and(|own| normalized(own) == normalized(version)));
-    is_version && ["templates", "charts", "crds"].iter().any(|folder| chart.has_folder(folder))
+    let metadata = metadata.unwrap_or_default();
+    let is_version = metadata["version"].as_str().is_some_and(|own| normalized(own) == normalized(version));
+    let is_included = |dependency: &Value| {
+        let prefix = format!("charts/{}", dependency["name"].as_str().unwrap_or_default());
+        chart.files_below("charts").iter().any(|file| file.starts_with(&prefix))
+    };
+    let is_umbrella = || chart.has_folder("charts") && metadata["dependencies"].as_array().into_iter().flatten().all(is_included);
+    is_version && (chart.has_folder("templates") || chart.has_folder("crds") || is_umbrella())
 }
 
 /// Returns whether a chart contains the default values to compare a release with.
@@ -190,4 +195,20 @@ fn replace_values(mut chart: Tree, values: &Value, options: &ChartOptions) -> Re
     }
     chart.insert_tree("", &Tree::from_memory([("values.yaml".to_owned(), yaml::emit(values).into_bytes())]));
     Ok(chart)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chart_without_templates_needs_all_its_dependencies() {
+        let chart = |dependencies: &str| {
+            let metadata = format!("version: 1.0.0\ndependencies: [{dependencies}]\n");
+            let files = [("Chart.yaml", metadata.as_str()), ("charts/crds/Chart.yaml", "")];
+            Tree::from_memory(files.into_iter().map(|(path, text)| (path.to_owned(), text.as_bytes().to_vec())))
+        };
+        assert!(can_render(&chart("{name: crds}"), "1.0.0"));
+        assert!(!can_render(&chart("{name: crds}, {name: grafana}"), "1.0.0"));
+    }
 }
