@@ -38,6 +38,20 @@ fn a_drain_takes_one_process_of_each_class() {
     }
 }
 
+/// Nine coordinators need nine nodes with a stateful process, and a node only has room for one more pod.
+#[test]
+fn processes_stay_on_their_nodes() {
+    let Some(objects) = built_objects("processes_stay_on_their_nodes") else { return };
+    for cluster in clusters().filter(|cluster| setting(cluster, "PROVIDER_TYPE") == "aws") {
+        let spec = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"];
+        assert_eq!(spec["automationOptions"]["podUpdateStrategy"], "Delete", "{cluster}");
+        assert_eq!(spec["automationOptions"]["maxConcurrentReplacements"], 1, "{cluster}");
+        let spread = &spec["processes"]["general"]["podTemplate"]["spec"]["topologySpreadConstraints"];
+        let hosts = items(spread).find(|one| one["topologyKey"] == "kubernetes.io/hostname").unwrap();
+        assert_eq!(hosts["minDomains"], spec["processCounts"]["storage"], "{cluster}");
+    }
+}
+
 #[test]
 fn three_data_halls_come_from_the_zones_of_the_nodes() {
     let Some(objects) = built_objects("three_data_halls_come_from_the_zones_of_the_nodes") else { return };

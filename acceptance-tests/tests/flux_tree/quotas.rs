@@ -30,7 +30,7 @@ fn with_surge(replicas: u64) -> u64 {
     replicas + replicas.div_ceil(4)
 }
 
-/// A change of the pod template or the volumes can replace all processes at once, and the new ones start first.
+/// A person can replace all processes at once with `processGroupsToRemove`, and the new ones start first.
 fn processes(cluster: &Json, classes: &[&str]) -> u64 {
     let count = |class: &&str| cluster["processCounts"][*class].as_i64().unwrap_or_else(|| panic!("no count for {class}"));
     2 * classes.iter().map(|class| u64::try_from(count(class)).unwrap_or(0)).sum::<u64>()

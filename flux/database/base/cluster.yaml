@@ -24,7 +24,9 @@ spec:
   lockOptions:
     disableLocks: true # only one operator manages the cluster, and it could not write its lock into a standby
   automationOptions:
-    replacements:
+    podUpdateStrategy: Delete # one node at a time. The default replaces log and stateless processes, which moves them to other nodes
+    maxConcurrentReplacements: 1 # for changes that need a new process. The default is all at once, which the nodes cannot fit
+    replacements: # of failed processes
       enabled: true
       maxConcurrentReplacements: 1
     ignoreLogGroupsForUpgrade: [fdb-kubernetes-operator, fdb-tools] # they are upgraded after the servers
