@@ -196,7 +196,7 @@ fn the_gate_is_closed_while_another_region_serves() {
     };
     let answer = |code: u16, region: &str| world.write("api", &format!("HTTP/2 {code} \r\nInferadb-Region: {region}\r\n\r\n"));
 
-    assert_eq!(check(), "closed", "a region that starts without the internet cannot know who serves");
+    assert_eq!(check(), "", "a gate that starts without the internet cannot know who serves");
     world.write("internet", "HTTP/2 200\r\n\r\n");
     assert_eq!(check(), "open", "nobody serves");
     answer(200, "nyc1");

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes `open` or `closed` into DIRECTORY/state. The gate is closed while another region answers the public health check: that region has
-# been promoted, even if this one has not fetched the commit yet. It is also closed at first, until this region can reach the internet.
+# been promoted, even if this one has not fetched the commit yet. Without the internet, the state stays as it is, or missing.
 # Usage: region-gate.sh DIRECTORY
 set -euo pipefail
 directory=$1
@@ -34,7 +34,8 @@ if [ -z "$headers" ]; then
   for url in $INTERNET_URLS; do
     if "${request[@]}" "$url" >/dev/null; then reachable=true && break; fi
   done
-  $reachable || publish "$(cat "$directory/state" 2>/dev/null || echo closed)" 'the internet is unreachable'
+  # A new gate must not say `closed` here: clients that serve would stop because of a failed NAT gateway or DNS server.
+  $reachable || { echo 'The internet is unreachable.' && exit 0; }
 fi
 
 echo $((failures + 1)) >"$directory/.failures"
