@@ -9,6 +9,7 @@ resources:
   - backup-network-policies.yaml
   - disruption-budgets.yaml
   - region-gate-access.yaml
+  - region-gate-alerts.yaml
   - replication-source.yaml
   - restore-test.yaml
 components:
