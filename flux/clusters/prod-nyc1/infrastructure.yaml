@@ -59,7 +59,8 @@ spec:
     - apiVersion: cert-manager.io/v1
       kind: ClusterIssuer
       current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
-      failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
+      # A CA issuer reports ErrGetKeyPair until its Secret exists, which the same Kustomization creates.
+      failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False' && c.reason != 'ErrGetKeyPair')
     # Gateways have no condition `Ready`, so Flux would not wait for the proxies.
     - apiVersion: gateway.networking.k8s.io/v1
       kind: Gateway
