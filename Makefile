@@ -45,6 +45,12 @@ KYVERNO := $(BUILD)/bin/kyverno
 FLATE := $(BUILD)/bin/flate
 TIME_PROVIDER := $(BUILD)/bin/terraform-provider-time
 
+# Only for `make flux-live`: the rest of the control plane, the programs that run on it, and the test.
+CONTROL_PLANE := $(BUILD)/bin/kube-controller-manager $(BUILD)/bin/kube-scheduler
+FLUX_CONTROLLERS := $(BUILD)/bin/source-controller $(BUILD)/bin/kustomize-controller
+KWOK := $(BUILD)/bin/kwok
+FLUX_LIVE := $(BUILD)/bin/flux-live
+
 # Always select the whole workspace: a smaller selection has other features and rebuilds AWS' SDK. `--bin` limits what is built.
 CARGO_BUILD := cargo build --locked --workspace
 PROVIDER := --bin terraform-provider-inferadb
@@ -180,6 +186,12 @@ flux-full-tests: $(KUSTOMIZE) $(CHARTS) $(ETCD) $(KUBECTL) $(KUBE_APISERVER)
 	@scripts/need.sh rust
 	cargo test --locked --workspace --no-fail-fast --test server_side -- --nocapture $(TEST)
 
+.PHONY: flux-live flux-live-tools
+flux-live: ## Let Flux reconcile dev-local and prod-nyc1 on simulated nodes (CLUSTERS=names selects others)
+	@scripts/flux-live.sh $(CLUSTERS)
+
+flux-live-tools: $(ETCD) $(KUBE_APISERVER) $(CONTROL_PLANE) $(KUSTOMIZE) $(HELM) $(CHARTS) $(FLUX_CONTROLLERS) $(KWOK) $(FLUX_LIVE)
+
 bench: ## Measure the speed of the provider and the Flux plugin
 	@# Build the Go programs with their usual optimizations, so that the comparison is fair.
 	@$(MAKE) BUILD=$(BUILD)/bench GO_COMPILER_FLAGS= bench-run
@@ -308,7 +320,7 @@ $(HELM): acceptance-tests/tools/helm/go.mod acceptance-tests/tools/helm/go.sum
 	  -ldflags "-s -w -X helm.sh/helm/v4/internal/version.version=$$version" -o $(CURDIR)/$@ helm.sh/helm/v4/cmd/helm
 	@touch $@
 
-$(KUBE_APISERVER) $(KUBECTL): acceptance-tests/tools/kubernetes/go.mod acceptance-tests/tools/kubernetes/go.sum
+$(KUBE_APISERVER) $(KUBECTL) $(CONTROL_PLANE): acceptance-tests/tools/kubernetes/go.mod acceptance-tests/tools/kubernetes/go.sum
 	@scripts/need.sh go
 	@echo "Building $(@F) (kube-apiserver and kubectl take 5 minutes on two cores, once)"
 	@cd $(<D) && version=$$(go list -m -f '{{.Version}}' k8s.io/kubernetes) && minor=$${version#v*.} && \
@@ -320,6 +332,19 @@ $(KUBE_APISERVER) $(KUBECTL): acceptance-tests/tools/kubernetes/go.mod acceptanc
 $(ETCD): acceptance-tests/tools/kubernetes/go.mod acceptance-tests/tools/kubernetes/go.sum
 	@scripts/need.sh go
 	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ go.etcd.io/etcd/server/v3
+	@touch $@
+
+$(FLUX_CONTROLLERS): PACKAGE = github.com/fluxcd/$(@F)
+$(KWOK): PACKAGE := sigs.k8s.io/kwok/cmd/kwok
+$(FLUX_CONTROLLERS) $(KWOK): acceptance-tests/tools/flux-live/go.mod acceptance-tests/tools/flux-live/go.sum
+	@scripts/need.sh go
+	@echo "Building $(@F) (a few minutes, once)"
+	@cd $(<D) && $(GO_BUILD) -o $(CURDIR)/$@ $(PACKAGE)
+	@touch $@
+
+$(FLUX_LIVE): $(wildcard acceptance-tests/tools/flux-live/*)
+	@scripts/need.sh go
+	@cd $(<D) && $(subst go build,go test -c -vet=off,$(GO_BUILD)) -o $(CURDIR)/$@ .
 	@touch $@
 
 $(CILIUM): $(HELM) scripts/cilium-patch.sh $(wildcard acceptance-tests/tools/charts/*) talos/cilium-values.yaml versions.yaml

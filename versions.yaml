@@ -133,6 +133,10 @@ opentofu:
   supported: { from: "1.12" }
   source: acceptance-tests/tools/tofu/go.mod builds it
 
+kwok:
+  preferred: v0.8.0
+  source: acceptance-tests/tools/flux-live/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
+
 moto:
   preferred: 5.2.5
   source: acceptance-tests/sandbox/moto/requirements.txt installs it

@@ -1,0 +1,198 @@
+package live
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+const (
+	fluxNamespace     = "flux-system"
+	kustomizationKind = "Kustomization.kustomize.toolkit.fluxcd.io"
+	sourceGroup       = "source.toolkit.fluxcd.io"
+	// source-controller only sees sources with this label. The others are on the internet.
+	onLoopback = "flux-live.inferadb.com/on-loopback"
+)
+
+// bootstrap does what scripts/flux-bootstrap.sh and flux-operator do, and returns the source that Flux syncs.
+func (c *cluster) bootstrap() *source {
+	c.note("flux-operator", "creates the root source, the root Kustomization and Flux' Deployments from the FluxInstance, with its patches")
+	directory := filepath.Join(*repository, "flux/clusters", c.name)
+	instance := parse(read(directory, "flux-system/flux-instance.yaml"))[0]
+	s := c.newSource(instance.at("spec", "sync"))
+	if err := c.define("fluxcd.controlplane.io", "*.toolkit.fluxcd.io"); err != nil {
+		c.t.Fatal(err)
+	}
+	c.await("Flux' kinds are defined", c.definitionsAreEstablished)
+
+	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"), instance)
+	c.install("kubectl", parse(read(directory, "cluster-settings.yaml"))...)
+	if name := s.sync.text("pullSecret"); name != "" {
+		credentials := object{"username": []byte("git"), "password": []byte(s.password), "ca.crt": authority.pem}
+		c.install("kubectl", newObject("v1", "Secret", fluxNamespace, name, object{"data": credentials}))
+	}
+	if c.settings.text("ENVIRONMENT") != "dev" {
+		c.createManualSecrets()
+	}
+
+	s.publish()
+	objects := c.objectsOfInstance(instance, s)
+	c.install("flux-operator", objects...)
+	argumentsOf := func(controller string, more ...string) (args []string) {
+		for _, o := range objects {
+			if o.text("kind") == "Deployment" && o.name() == controller {
+				args = o.list("spec", "template", "spec", "containers")[0].texts("args")
+			}
+		}
+		return append(append(args, "--metrics-addr=0", "--health-addr=0"), more...)
+	}
+	storage := freeAddress()
+	c.serve("source-controller", argumentsOf("source-controller", "--watch-label-selector="+onLoopback,
+		"--storage-path="+filepath.Dir(write(c.path("artifacts", "empty"), nil)), "--storage-addr="+storage, "--storage-adv-addr="+storage)...)
+	c.serve("kustomize-controller", argumentsOf("kustomize-controller", "--requeue-dependency=1s")...)
+
+	c.standIn("FluxInstance.fluxcd.controlplane.io", func(instance object) error {
+		return c.setStatus(instance, object{"conditions": []object{condition("Ready", "ReconciliationSucceeded", "", nil)}})
+	})
+	for _, kind := range []string{"OCIRepository", "HelmRepository", "GitRepository"} {
+		c.standIn(kind+"."+sourceGroup, c.fetchSource)
+	}
+	return s
+}
+
+// objectsOfInstance returns what flux-operator builds. The Deployments run nothing, but occupy the nodes and provide the controllers' flags.
+func (c *cluster) objectsOfInstance(instance object, s *source) []object {
+	kind := s.sync.text("kind")
+	spec := object{"interval": "1m", "url": s.url, "ref": object{"name": s.sync["ref"]}}
+	if kind == "OCIRepository" {
+		spec["ref"] = object{"tag": s.sync["ref"]}
+	}
+	if name := s.sync.text("pullSecret"); name != "" {
+		spec["secretRef"] = object{"name": name}
+	}
+	objects := []object{
+		newObject(sourceGroup+"/v1", kind, fluxNamespace, fluxNamespace, object{"metadata": object{"labels": object{onLoopback: "true"}}, "spec": spec}),
+		newObject("kustomize.toolkit.fluxcd.io/v1", "Kustomization", fluxNamespace, fluxNamespace, object{"spec": object{
+			"interval": "10m", "path": s.sync["path"], "prune": true, "sourceRef": object{"kind": kind, "name": fluxNamespace},
+		}}),
+	}
+	for _, component := range instance.texts("spec", "components") {
+		pod := restrictedPod(object{"app": component}, object{
+			"name": "manager", "image": instance.text("spec", "distribution", "registry") + "/" + component, "args": []string{"--log-encoding=json"},
+			"resources": object{"requests": object{"cpu": "100m", "memory": "64Mi"}, "limits": object{"cpu": "1", "memory": "512Mi"}},
+		})
+		objects = append(objects, newWorkload("Deployment", fluxNamespace, component, 1, pod))
+	}
+	write(c.path("instance", "objects.json"), encode(object{"apiVersion": "v1", "kind": "List", "items": objects}))
+	write(c.path("instance", "kustomization.yaml"), encode(object{"resources": []string{"objects.json"}, "patches": instance.get("spec", "kustomize", "patches")}))
+	built, err := c.run("kustomize", "build", "instance")
+	if err != nil {
+		c.t.Fatalf("cannot apply the patches of the FluxInstance: %v", err)
+	}
+	return parse(string(built))
+}
+
+// createManualSecrets creates the Secrets of flux/bootstrap.yaml once their namespaces exist.
+func (c *cluster) createManualSecrets() {
+	secrets := parse(read(*repository, "flux/bootstrap.yaml"))
+	c.standIn("Namespace", func(namespace object) (err error) {
+		for _, secret := range secrets {
+			if secret.namespace() == namespace.name() {
+				c.note("Secrets that a person creates", key(secret.namespace(), secret.name()))
+				err = errors.Join(err, c.create(nil, merged(secret, object{"metadata": object{"annotations": object{unknownKeys: "true"}}})))
+			}
+		}
+		return err
+	})
+}
+
+// fetchSource marks a source on the internet as ready.
+func (c *cluster) fetchSource(source object) error {
+	if source.text("metadata", "labels", onLoopback) != "" {
+		return nil
+	}
+	c.note("sources that are marked ready", source.name())
+	var err error
+	if name := source.text("spec", "secretRef", "name"); name != "" {
+		err = c.need("Secret", source.namespace(), name)
+	}
+	return c.setReady(source, "Succeeded", "AuthenticationFailed", err)
+}
+
+// setReady sets the status that Flux' kinds have in common, and returns the error.
+func (c *cluster) setReady(o object, reason, failure string, err error) error {
+	ready := merged(condition("Ready", reason, failure, err), object{"observedGeneration": o.generation()})
+	conditions := []object{ready}
+	if err != nil {
+		// Without this condition, kustomize-controller would not wait.
+		conditions = append(conditions, merged(ready, object{"type": "Reconciling", "status": "True", "reason": "ProgressingWithRetry"}))
+	}
+	return errors.Join(err, c.setStatus(o, object{"observedGeneration": o.generation(), "conditions": conditions}))
+}
+
+// requestReconciliation is `flux reconcile` without the wait. It returns the value that the status will report.
+func (c *cluster) requestReconciliation(o object) string {
+	now := time.Now().Format(time.RFC3339Nano)
+	if err := c.patch(o, object{"metadata": object{"annotations": object{"reconcile.fluxcd.io/requestedAt": now}}}); err != nil {
+		c.stop(err)
+	}
+	return now
+}
+
+// push publishes the changes of the source and tells Flux, as a webhook would. It returns the end of the revision.
+func (c *cluster) push(s *source) string {
+	revision := s.publish()
+	c.requestReconciliation(c.get(s.sync.text("kind")+"."+sourceGroup, fluxNamespace, fluxNamespace))
+	return revision
+}
+
+// awaitReady waits until every Kustomization has applied a revision and is ready. A failed one is retried at once, instead of after its
+// `retryInterval`, and fails the test at the fourth failure.
+func (c *cluster) awaitReady(revision string) {
+	c.t.Helper()
+	failures, requests := map[string]int{}, map[string]string{}
+	c.await("every Kustomization is ready", func() (err error) {
+		err = c.need(kustomizationKind, fluxNamespace, fluxNamespace)
+		for _, k := range c.list(kustomizationKind) {
+			// The cache can be behind the root's status.
+			for _, entry := range inventory(k) {
+				if entry.kind == kustomizationKind {
+					err = errors.Join(err, c.need(entry.kind, entry.namespace, entry.name))
+				}
+			}
+			if k.is("Ready") && k.number("status", "observedGeneration") == k.generation() && strings.HasSuffix(k.text("status", "lastAppliedRevision"), revision) {
+				continue
+			}
+			err = errors.Join(err, fmt.Errorf("%s is not ready", k.id()))
+			ready := k.condition("Ready")
+			if strings.HasSuffix(ready.text("reason"), "Failed") && k.condition("Reconciling").text("reason") == "ProgressingWithRetry" &&
+				strings.HasSuffix(k.text("status", "lastAttemptedRevision"), revision) &&
+				(requests[k.name()] == "" || requests[k.name()] == k.text("status", "lastHandledReconcileAt")) {
+				c.t.Logf("%s failed: %s", k.id(), ready.text("message"))
+				if failures[k.name()]++; failures[k.name()] == 4 {
+					c.stop(fmt.Errorf("%s keeps failing", k.id()))
+					break
+				}
+				requests[k.name()] = c.requestReconciliation(k)
+			}
+		}
+		return err
+	})
+}
+
+// entry is an object that a Kustomization has applied.
+type entry struct{ kind, namespace, name string }
+
+func inventory(kustomization object) (entries []entry) {
+	for _, one := range kustomization.list("status", "inventory", "entries") {
+		// NAMESPACE_NAME_GROUP_KIND, with two underscores for a colon in the name.
+		id := one.text("id")
+		parts := strings.Split(id, "_")
+		last := len(parts) - 1
+		name := strings.ReplaceAll(strings.Join(parts[1:last-1], "_"), "__", ":")
+		entries = append(entries, entry{strings.TrimSuffix(parts[last]+"."+parts[last-1], "."), parts[0], name})
+	}
+	return entries
+}

@@ -1,0 +1,125 @@
+package live
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	ctyjson "github.com/zclconf/go-cty/cty/json"
+	nodestages "sigs.k8s.io/kwok/kustomize/stage/node/fast"
+	podstages "sigs.k8s.io/kwok/kustomize/stage/pod/fast"
+)
+
+const (
+	controlPlaneRole = "node-role.kubernetes.io/control-plane"
+	zoneLabel        = "topology.kubernetes.io/zone"
+	hostnameLabel    = "kubernetes.io/hostname"
+)
+
+// resources are millicores and MiB.
+type resources struct{ cpu, memory int64 }
+
+var (
+	instanceTypes = map[string]resources{"t3.medium": {2000, 4096}, "t3.xlarge": {4000, 16384}, "t3.2xlarge": {8000, 32768}}
+	// What Talos reserves, and the kubelet's eviction threshold.
+	reservedOnWorkers = resources{50, 384 + 100}
+	// The same, and the requests of kube-apiserver, kube-controller-manager and kube-scheduler.
+	reservedOnControlPlane = resources{50 + 200 + 50 + 10, 512 + 100 + 512 + 256 + 64}
+)
+
+// startNodes registers the nodes of the environment's terraform.tfvars, and lets KWOK play them. Autoscaled pools have their minimum size.
+func (c *cluster) startNodes(talos machineConfig) {
+	variables := readVariables(read(*repository, "terraform/environments", c.settings.text("ENVIRONMENT"), "terraform.tfvars"))
+	controlPlane := merged(variables.at("control_plane"), object{"labels": object{controlPlaneRole: ""}})
+	if talos.taintsControlPlane() {
+		controlPlane["taints"] = []string{controlPlaneRole + ":NoSchedule"}
+	}
+	nodes := c.nodesOf("control-plane", controlPlane, reservedOnControlPlane)
+	for name := range variables.at("worker_pools") {
+		pool := merged(object{"labels": object{"inferadb.com/pool": name}}, variables.at("worker_pools", name))
+		if pool["spot"] != nil {
+			pool.at("labels")["node.kubernetes.io/lifecycle"] = "spot"
+			pool["taints"] = append(pool.texts("taints"), "spot-instance=true:NoSchedule")
+		}
+		nodes = append(nodes, c.nodesOf(name, pool, reservedOnWorkers)...)
+	}
+	c.install("kubelet", nodes...)
+
+	// Pods start only after the kubelet's stand-in has found their Secrets and ConfigMaps.
+	start := parse(podstages.DefaultPodReady)[0]
+	selector := start.at("spec", "selector")
+	selector["matchExpressions"] = append(selector.list("matchExpressions"), object{
+		"key": fmt.Sprintf(`.status.conditions.[] | select(.type == %q) | .status`, readyToStart), "operator": "In", "values": []string{"True"},
+	})
+	stages := []string{nodestages.DefaultNodeInit, string(encode(start)), podstages.DefaultPodComplete, podstages.DefaultPodDelete}
+	c.serve("kwok", "--kubeconfig="+c.path("kubeconfig"), "--manage-all-nodes", "--cidr="+c.settings.text("POD_CIDR"),
+		"--config="+write(c.path("kwok.yaml"), []byte("---\n"+strings.Join(stages, "\n---\n"))))
+	c.note("kubelet", fmt.Sprintf("KWOK on %d nodes; a pod starts once its Secrets and ConfigMaps exist, and runs nothing", len(nodes)))
+	c.standIn("Pod", c.preparePod)
+}
+
+// nodesOf returns the nodes of a pool as the provider creates them.
+func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes []object) {
+	machineType, size := c.machineType(pool.text("machine_type"))
+	zones := strings.Split(c.settings.text("ZONES"), ",")
+	if own := pool.texts("zones"); own != nil {
+		zones = own
+	}
+	taints := []object{}
+	for _, taint := range pool.texts("taints") {
+		pair, effect, _ := strings.Cut(taint, ":")
+		key, value, _ := strings.Cut(pair, "=")
+		taints = append(taints, object{"key": key, "value": value, "effect": effect})
+	}
+	quantities := func(cpu, memory int64) object {
+		return object{"cpu": fmt.Sprint(cpu, "m"), "memory": fmt.Sprint(memory, "Mi"), "pods": "110", "ephemeral-storage": "20Gi"}
+	}
+	for i := range int(max(pool.number("count"), pool.number("autoscaling", "min"))) {
+		name := fmt.Sprint(name, "-", i+1)
+		nodes = append(nodes, newObject("v1", "Node", "", name, object{
+			"metadata": object{"labels": merged(pool.at("labels"), object{
+				hostnameLabel: name, "inferadb.com/node": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",
+				"topology.kubernetes.io/region": c.settings["PROVIDER_REGION"], zoneLabel: zones[i%len(zones)],
+				"node.kubernetes.io/instance-type": machineType,
+			})},
+			"spec": object{"taints": taints},
+			"status": object{
+				"capacity":    quantities(size.cpu, size.memory),
+				"allocatable": quantities(size.cpu-reserved.cpu, size.memory-reserved.memory),
+			},
+		}))
+	}
+	return nodes
+}
+
+// machineType resolves an alias with the table in the provider's documentation. On Docker, the size is the limit of the node's container.
+func (c *cluster) machineType(name string) (string, resources) {
+	row := regexp.MustCompile("(?m)^\\| `" + regexp.QuoteMeta(name) + "` \\| `(.+)` \\| `(.+)` \\|$")
+	if cells := row.FindStringSubmatch(read(*repository, "docs/index.md")); cells != nil {
+		name = map[string]string{"aws": cells[1], "docker": cells[2]}[c.settings.text("PROVIDER_TYPE")]
+	}
+	var cpus, gibibytes int64
+	if _, err := fmt.Sscanf(name, "%dcpu-%dgib", &cpus, &gibibytes); err == nil {
+		return name, resources{cpus * 1000, gibibytes * 1024}
+	}
+	size, known := instanceTypes[name]
+	if !known {
+		c.t.Fatalf("add the machine type %q to instanceTypes", name)
+	}
+	return name, size
+}
+
+func readVariables(text string) object {
+	file, diagnostics := hclsyntax.ParseConfig([]byte(text), "terraform.tfvars", hcl.InitialPos)
+	if diagnostics.HasErrors() {
+		panic(diagnostics)
+	}
+	variables := object{}
+	for name, attribute := range file.Body.(*hclsyntax.Body).Attributes {
+		value, _ := attribute.Expr.Value(nil)
+		variables[name] = ctyjson.SimpleJSONValue{Value: value}
+	}
+	return as[object](variables)
+}

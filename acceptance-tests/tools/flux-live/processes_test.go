@@ -1,0 +1,71 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// supervise runs a program until its own standard input closes, so that the program also stops if the test is killed.
+const supervise = `exec 3<&0; "$@" 3<&- & child=$!; { read -r _ <&3; kill -KILL "$child" 2>/dev/null; } >/dev/null 2>&1 & wait "$child"`
+
+// command returns a program of .build/bin that ignores the user's settings and clusters.
+func (c *cluster) command(ctx context.Context, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", supervise, "sh", filepath.Join(*build, "bin", name)}, args...)...)
+	cmd.Dir = c.dir
+	cmd.Env = []string{
+		"PATH=" + filepath.Join(*build, "bin") + string(os.PathListSeparator) + os.Getenv("PATH"),
+		"HOME=" + c.dir, "TMPDIR=" + c.dir, "KUBECONFIG=" + c.path("kubeconfig"),
+		"HELM_PLUGINS=" + c.path("helm-plugins"),
+		"GOGC=200", // less CPU time for more memory
+	}
+	cmd.Cancel = must(cmd.StdinPipe()).Close
+	return cmd
+}
+
+// run runs a program to its end, and returns its standard output.
+func (c *cluster) run(name string, args ...string) ([]byte, error) {
+	cmd := c.command(c.ctx, name, args...)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	output, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %s", name, err, tail(stderr.String(), 8))
+	}
+	return output, nil
+}
+
+// serve runs a program until the test ends. The test fails if it exits earlier.
+func (c *cluster) serve(name string, args ...string) {
+	log := must(os.Create(c.log(name)))
+	cmd := c.command(c.ctx, name, args...)
+	cmd.Stdout, cmd.Stderr = log, log
+	check(cmd.Start())
+	c.tasks.Go(func() {
+		defer log.Close()
+		err := cmd.Wait()
+		fmt.Fprintln(log, "CPU time:", cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+		c.stop(fmt.Errorf("%s exited (%v):\n%s", name, err, tail(read(log.Name()), 20)))
+	})
+}
+
+// log returns the path of a program's log, which outlives the test.
+func (c *cluster) log(name string) string {
+	return filepath.Join(*build, "flux-live", c.name, name+".log")
+}
+
+// freeAddress returns an unused address on loopback.
+func freeAddress() string {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+func tail(text string, count int) string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	return strings.Join(lines[max(0, len(lines)-count):], "\n")
+}
