@@ -4,9 +4,9 @@ regions = {
   local = { cidr_block = "10.5.0.0/16" }
 }
 
-control_plane = { count = 1, machine_type = "small" }
+control_plane = { count = 1, machine_type = "medium" }
 worker_pools = {
-  general = { count = 1, machine_type = "small" }
+  general = { count = 1, machine_type = "medium" }
 }
 
 fdb_redundancy_mode = "single"
