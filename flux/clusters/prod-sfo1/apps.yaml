@@ -12,7 +12,7 @@ spec:
     - ../roles/DATABASE_ROLE
   dependsOn:
     - name: database
-  interval: 1h
+  interval: 5m # Flagger starts a canary after Flux has found the change healthy, so only the next run sees it fail
   retryInterval: 1m
   timeout: 20m # a canary release takes about ten minutes
   prune: true
