@@ -29,6 +29,10 @@ spec:
         status.phase == 'Failed' && status.?lastAppliedSpec.orValue('new') == status.?lastPromotedSpec.orValue('none')
       failed: >-
         status.phase == 'Failed' && status.?lastAppliedSpec.orValue('new') != status.?lastPromotedSpec.orValue('none')
+    # A policy is not ready until an image has a matching tag. Staging must be ready before the first release.
+    - apiVersion: image.toolkit.fluxcd.io/v1
+      kind: ImagePolicy
+      current: "true"
   decryption:
     provider: sops
     secretRef:
