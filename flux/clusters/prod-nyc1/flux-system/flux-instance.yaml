@@ -40,3 +40,11 @@ spec:
           - op: add
             path: /spec/template/spec/containers/0/args/-
             value: --feature-gates=CancelHealthCheckOnNewRevision=true
+      - target:
+          kind: Deployment
+          name: helm-controller
+        # It installs five charts at a time, and several have megabytes of definitions. The size `small` allows 512Mi.
+        patch: |
+          - op: add
+            path: /spec/template/spec/containers/0/resources/limits/memory
+            value: 1Gi
