@@ -53,7 +53,7 @@ package() {
 }
 
 publish() {
-  local options=(--title "$tag" --notes "See the [changelog](https://github.com/inferadb/deploy/blob/$tag/CHANGELOG.md).") commit
+  local options=(--title "$tag" --notes "See the [changelog](https://github.com/inferadb/deploy/blob/$tag/CHANGELOG.md).") commit date
   [[ $tag != *-* ]] || options+=(--prerelease)
   if [ ! -f "$release/provider/terraform-provider-inferadb_${tag#v}_SHA256SUMS.sig" ]; then
     echo "error: $release/provider has no signature for $tag: package it with GPG_FINGERPRINT" >&2
@@ -61,9 +61,15 @@ publish() {
   fi
   [ -f .build/sbom.cdx.json ] || make sbom
   # The registries read the documentation from the tag. A commit with docs/ is all that the other repository needs.
-  commit=$(git ls-tree HEAD LICENSE docs | git mktree | xargs git -c user.name=InferaDB -c user.email=flux@inferadb.com commit-tree -m "$tag")
+  # With a fixed date, a second run pushes the same commit.
+  date=$(git log -1 --format=%cI)
+  commit=$(git ls-tree HEAD LICENSE docs | git mktree |
+    GIT_AUTHOR_DATE=$date GIT_COMMITTER_DATE=$date xargs git -c user.name=InferaDB -c user.email=flux@inferadb.com commit-tree -m "$tag")
   git -c credential.helper= -c 'credential.helper=!gh auth git-credential' push "https://github.com/$provider_repository.git" "$commit:refs/tags/$tag"
-  gh release create "$tag" --repo "$provider_repository" --verify-tag "${options[@]}" "$release"/provider/*
+  # The registries have the checksums of a published release, so it must not change.
+  if [ "$(gh release view "$tag" --repo "$provider_repository" --json isDraft --jq .isDraft 2>/dev/null)" != false ]; then
+    gh release create "$tag" --repo "$provider_repository" --verify-tag "${options[@]}" "$release"/provider/*
+  fi
   gh release create "$tag" --repo inferadb/deploy --verify-tag "${options[@]}" "$release"/plugin/* .build/sbom.cdx.json
 }
 
