@@ -23,6 +23,7 @@ spec:
   eventMetadata:
     cluster: ${CLUSTER_NAME}
     region: ${REGION}
+    role: ${DATABASE_ROLE} # a failure in a standby region affects no client
   eventSources:
     - kind: Kustomization
       name: "*"

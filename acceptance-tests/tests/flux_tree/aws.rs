@@ -42,7 +42,7 @@ fn workloads_on_aws_assume_the_documented_roles() {
                 roles.insert([workload, built.namespace(), service_account(built)].map(str::to_owned));
             }
         }
-        let expected = if setting("PROVIDER_TYPE") == "aws" { documented_roles() } else { BTreeSet::new() };
+        let expected = if setting("ACCOUNT_ID").is_empty() { BTreeSet::new() } else { documented_roles() };
         assert_eq!(roles, expected, "{cluster}");
     }
 }
@@ -50,8 +50,7 @@ fn workloads_on_aws_assume_the_documented_roles() {
 #[test]
 fn clusters_on_aws_have_a_storage_class_for_databases() {
     let Some(objects) = built_objects("clusters_on_aws_have_a_storage_class_for_databases") else { return };
-    let is_on_aws =
-        |cluster: &&str| yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]["PROVIDER_TYPE"] == "aws";
+    let is_on_aws = |cluster: &&str| yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]["ACCOUNT_ID"] != "";
     let on_aws: Vec<&str> = clusters().filter(is_on_aws).collect();
     assert!(!on_aws.is_empty());
     for cluster in on_aws {

@@ -4,10 +4,14 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 
-use crate::tree::{BuiltObject, built_objects, clusters, files, yaml};
+use crate::tree::{BuiltObject, built_objects, clusters, files, read, yaml};
 
 fn setting(cluster: &str, name: &str) -> String {
     yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name].as_str().unwrap().to_owned()
+}
+
+fn is_on_aws(cluster: &str) -> bool {
+    !setting(cluster, "ACCOUNT_ID").is_empty()
 }
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a Json> {
@@ -25,7 +29,7 @@ fn named<'a>(list: &'a Json, name: &str) -> Option<&'a Json> {
 #[test]
 fn a_drain_takes_one_process_of_each_class() {
     let Some(objects) = built_objects("a_drain_takes_one_process_of_each_class") else { return };
-    for cluster in clusters().filter(|cluster| setting(cluster, "PROVIDER_TYPE") == "aws") {
+    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
         let nodes: u64 = setting(cluster, "FDB_NODES").parse().unwrap();
         let database = of_kind(objects, cluster, "FoundationDBCluster")[0];
         let budgets = of_kind(objects, cluster, "PodDisruptionBudget");
@@ -106,15 +110,17 @@ fn agents_write_to_the_url_that_jobs_read() {
 fn standbys_copy_from_the_only_active_region() {
     let Some(objects) = built_objects("standbys_copy_from_the_only_active_region") else { return };
     let is_active = |cluster: &str| setting(cluster, "DATABASE_ROLE") == "active";
-    for cluster in clusters().filter(|cluster| setting(cluster, "PROVIDER_TYPE") == "aws") {
+    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
         let environment = setting(cluster, "ENVIRONMENT");
         let active: Vec<_> =
             clusters().filter(|other| setting(other, "ENVIRONMENT") == environment && is_active(other)).collect();
         assert_eq!(active.len(), 1, "{environment}");
         let dns = setting(cluster, "ACTIVE_REGION_DNS");
-        assert_eq!(dns, setting(active[0], "SERVICE_CIDR").replace(".0/16", ".10"), "{cluster}");
+        let (pods, services) = (setting(active[0], "POD_CIDR"), format!("{}.0/16", dns.strip_suffix(".10").unwrap()));
+        let is_documented = read("docs/adding-regions.md").contains(&format!("| {pods} | {services} |"));
+        assert!(is_documented, "{cluster}: {dns} is not the DNS Service of {}", active[0]);
         let routes = &of_kind(objects, active[0], "Connector")[0]["spec"]["subnetRouter"]["advertiseRoutes"];
-        assert_eq!(*routes, json!([setting(active[0], "POD_CIDR"), format!("{dns}/32")]));
+        assert_eq!(*routes, json!([pods, format!("{dns}/32")]));
 
         let has_agents = of_kind(objects, cluster, "Deployment").iter().any(|one| one["metadata"]["name"] == "dr-agent");
         assert_eq!(has_agents, !is_active(cluster), "{cluster}");

@@ -89,8 +89,7 @@ async fn documented_steps_add_and_remove_a_region() {
     assert_eq!(initialized.code, Some(0), "{}{}", initialized.stdout, initialized.stderr);
     run(apply, &["-json", "-auto-approve"]).await.succeeds();
     let settings: serde_json::Value = serde_json::from_str(&run(output, &[]).await.stdout).unwrap();
-    let mut generated = cluster_settings(&tree.path().join("flux/clusters/staging-lon1/cluster-settings.yaml"));
-    assert_eq!(generated.insert("NETWORK_CIDR".to_owned(), second.clone()).as_deref(), Some("10.50.0.0/16"));
+    let generated = cluster_settings(&tree.path().join("flux/clusters/staging-lon1/cluster-settings.yaml"));
     assert_eq!(settings_on_aws(&settings["lon1"]), generated);
     tree.plan(STAGING, &["-var-file=lon1.tfvars"]).await.is_empty_plan();
 

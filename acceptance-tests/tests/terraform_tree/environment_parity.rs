@@ -77,17 +77,19 @@ fn documentation_covers_all_required_aspects() {
         "var.worker_pools.database.count",
         "var.worker_pools.stateless.autoscaling.min",
         "var.fdb_redundancy_mode",
-        "var.settings.FDB_BACKUP_MODE",
+        "var.settings.FDB_BACKUP_SNAPSHOT_SECONDS",
         "var.settings.FDB_BACKUP_RETENTION_DAYS",
         "var.settings.ENGINE_REPLICAS_MIN",
         "var.settings.ENGINE_REPLICAS_MAX",
         "var.settings.CONTROL_REPLICAS_MIN",
         "var.settings.CONTROL_REPLICAS_MAX",
         "var.settings.DASHBOARD_REPLICAS",
-        "var.settings.TAILSCALE",
+        "var.tailscale != null",
         "var.settings.TLS_ISSUER",
         "var.settings.SECRET_STORE",
-        "var.settings.ALERTING",
+        "var.observability_retention_days.logs",
+        "var.observability_retention_days.traces",
+        "var.observability_retention_days.metrics",
     ] {
         assert!(expressions.iter().any(|documented| documented == expression), "no row for `{expression}`");
     }

@@ -46,10 +46,9 @@ pub(crate) fn settings_on_aws(settings: &Json) -> BTreeMap<String, String> {
     settings
 }
 
-async fn assert_documented_settings(tree: &Tree, environment: &str, region: &str, cluster: &str, network: &str) {
+async fn assert_documented_settings(tree: &Tree, environment: &str, region: &str, cluster: &str) {
     let actual = settings_on_aws(&tree.output(environment, "cluster_settings").await[region]);
-    let mut documented = settings(&read("docs/environment-parity.md"), cluster);
-    documented.insert("NETWORK_CIDR".to_owned(), network.to_owned());
+    let documented = settings(&read("docs/environment-parity.md"), cluster);
     assert_eq!(actual, documented, "{cluster}");
 }
 
@@ -127,8 +126,8 @@ async fn creates_and_destroys_production() {
         assert_limited_permissions(&resources);
         assert_controllers_find_the_spot_pool(&tree, &resources, &format!("prod-{name}")).await;
     }
-    assert_documented_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1", &first).await;
-    assert_documented_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1", &second).await;
+    assert_documented_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1").await;
+    assert_documented_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1").await;
     let (arns, urls) = (tree.output(PRODUCTION, "oidc_provider_arn").await, tree.output(PRODUCTION, "oidc_issuer_url").await);
     let (_, issuer) = arns["sfo1"].as_str().unwrap().split_once(":oidc-provider/").unwrap();
     assert_eq!(urls["sfo1"], format!("https://{issuer}"));
@@ -237,7 +236,7 @@ async fn staging_drill() {
     let resources = tree.resources(STAGING, "nyc1").await;
     assert_private(&resources);
     assert_backup_agents_get_a_session(&tree, &resources, &tree.output(STAGING, "cluster_settings").await["nyc1"]).await;
-    assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1", &first).await;
+    assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
     tree.plan(STAGING, &[]).await.is_empty_plan();
 
     let started = tree.apply(STAGING, &["-var-file=drill.tfvars"]).await.succeeds();
@@ -247,8 +246,8 @@ async fn staging_drill() {
     assert_eq!(during["nyc1"], before["nyc1"]);
     assert_eq!(pool_sizes(&during["sfo1"]), sizes(3, 2, 3));
     assert_eq!(workers(&tree, "staging-sfo1").await.len(), 7, "including two Spot Instances");
-    assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1", &first).await;
-    assert_documented_settings(&tree, STAGING, "sfo1", "staging-sfo1", &second).await;
+    assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
+    assert_documented_settings(&tree, STAGING, "sfo1", "staging-sfo1").await;
     assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
     run_boto3(&tree, "boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', Body=b'x')").await;
 
@@ -281,9 +280,9 @@ async fn assert_invalid_regions_are_refused(tree: &Tree) {
 }
 
 async fn assert_api_access_is_required(tree: &Tree) {
-    let tailscale = tree.plan(PRODUCTION, &["-var=tailscale=null"]).await.fails();
-    tailscale.says(&["`settings.TAILSCALE`"]);
     fs::remove_file(tree.path().join("terraform").join(PRODUCTION).join(FILE)).unwrap();
+    let no_routers = tree.plan(PRODUCTION, &["-var=tailscale=null"]).await.fails();
+    no_routers.says(&["without `tailscale`, `kubernetes_api_allowed_cidrs` must contain"]);
     let public = tree.plan(PRODUCTION, &["-var=public_endpoint=true"]).await.fails();
     public.says(&["`talos_api_allowed_cidrs` must contain the CIDR block that Terraform connects from"]);
     // The subnet routers are enough.

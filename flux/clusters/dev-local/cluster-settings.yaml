@@ -7,7 +7,6 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    waive.inferadb.com/variable-unused: every cluster has all settings in docs/environment-parity.md, used or not
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
@@ -16,13 +15,9 @@ data:
   ACTIVE_REGION_DNS: "10.205.0.10"
   ENVIRONMENT: "dev"
   REGION: "local"
-  PROVIDER_TYPE: "docker"
   ACCOUNT_ID: ""
   PROVIDER_REGION: "local"
-  ZONES: "local"
-  NETWORK_CIDR: "10.5.0.0/16"
   POD_CIDR: "10.105.0.0/16"
-  SERVICE_CIDR: "10.205.0.0/16"
   DNS_ZONE: "localhost"
   DNS_RECORD: "api"
   ENGINE_REPLICAS_MIN: "1"
@@ -33,15 +28,9 @@ data:
   FDB_REDUNDANCY_MODE: "single"
   FDB_NODES: "1"
   FDB_VOLUME_SIZE: "8Gi"
-  FDB_BACKUP_MODE: "none"
   FDB_BACKUP_BUCKET: ""
   FDB_BACKUP_URL: ""
   FDB_BACKUP_SNAPSHOT_SECONDS: "0"
   FDB_BACKUP_RETENTION_DAYS: "0"
-  LOGS_RETENTION_DAYS: "1"
-  TRACES_RETENTION_DAYS: "1"
-  METRICS_RETENTION_DAYS: "1"
   TLS_ISSUER: "self-signed"
   SECRET_STORE: "local"
-  TAILSCALE: "false"
-  ALERTING: "false"

@@ -7,7 +7,6 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    waive.inferadb.com/variable-unused: every cluster has all settings in docs/environment-parity.md, used or not
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
@@ -16,13 +15,9 @@ data:
   ACTIVE_REGION_DNS: "10.210.0.10"
   ENVIRONMENT: "production"
   REGION: "nyc1"
-  PROVIDER_TYPE: "aws"
   ACCOUNT_ID: "123456789012"
   PROVIDER_REGION: "us-east-1"
-  ZONES: "us-east-1a,us-east-1b,us-east-1c"
-  NETWORK_CIDR: "10.10.0.0/16"
   POD_CIDR: "10.110.0.0/16"
-  SERVICE_CIDR: "10.210.0.0/16"
   DNS_ZONE: "inferadb.com"
   DNS_RECORD: "api"
   ENGINE_REPLICAS_MIN: "3"
@@ -33,15 +28,9 @@ data:
   FDB_REDUNDANCY_MODE: "three_data_hall"
   FDB_NODES: "9"
   FDB_VOLUME_SIZE: "64Gi"
-  FDB_BACKUP_MODE: "continuous"
   FDB_BACKUP_BUCKET: "inferadb-production-nyc1-fdb-backup"
   FDB_BACKUP_URL: "blobstore://@s3.us-east-1.amazonaws.com/production-nyc1?bucket=inferadb-production-nyc1-fdb-backup&region=us-east-1&secure_connection=1"
   FDB_BACKUP_SNAPSHOT_SECONDS: "3600"
   FDB_BACKUP_RETENTION_DAYS: "30"
-  LOGS_RETENTION_DAYS: "30"
-  TRACES_RETENTION_DAYS: "7"
-  METRICS_RETENTION_DAYS: "365"
   TLS_ISSUER: "letsencrypt-production"
   SECRET_STORE: "production"
-  TAILSCALE: "true"
-  ALERTING: "true"

@@ -7,7 +7,6 @@ metadata:
   namespace: flux-system
   annotations:
     kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
-    waive.inferadb.com/variable-unused: every cluster has all settings in docs/environment-parity.md, used or not
   labels:
     reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
 data:
@@ -16,13 +15,9 @@ data:
   ACTIVE_REGION_DNS: "10.230.0.10"
   ENVIRONMENT: "staging"
   REGION: "sfo1"
-  PROVIDER_TYPE: "aws"
   ACCOUNT_ID: "123456789012"
   PROVIDER_REGION: "us-west-2"
-  ZONES: "us-west-2a,us-west-2b,us-west-2c"
-  NETWORK_CIDR: "10.40.0.0/16"
   POD_CIDR: "10.140.0.0/16"
-  SERVICE_CIDR: "10.240.0.0/16"
   DNS_ZONE: "staging.inferadb.com"
   DNS_RECORD: "api"
   ENGINE_REPLICAS_MIN: "2"
@@ -33,15 +28,9 @@ data:
   FDB_REDUNDANCY_MODE: "double"
   FDB_NODES: "3"
   FDB_VOLUME_SIZE: "64Gi"
-  FDB_BACKUP_MODE: "daily"
   FDB_BACKUP_BUCKET: "inferadb-staging-sfo1-fdb-backup"
   FDB_BACKUP_URL: "blobstore://@s3.us-west-2.amazonaws.com/staging-sfo1?bucket=inferadb-staging-sfo1-fdb-backup&region=us-west-2&secure_connection=1"
   FDB_BACKUP_SNAPSHOT_SECONDS: "86400"
   FDB_BACKUP_RETENTION_DAYS: "30"
-  LOGS_RETENTION_DAYS: "30"
-  TRACES_RETENTION_DAYS: "7"
-  METRICS_RETENTION_DAYS: "90"
   TLS_ISSUER: "letsencrypt-staging"
   SECRET_STORE: "staging"
-  TAILSCALE: "true"
-  ALERTING: "false"

@@ -1,7 +1,8 @@
 # Values for a laptop. If you change them, update docs/environment-parity.md too: a test compares both.
 
+# `flux inferadb new-region` reads these CIDR blocks, to choose others.
 regions = {
-  local = { cidr_block = "10.5.0.0/16" }
+  local = { cidr_block = "10.5.0.0/16", pod_cidr = "10.105.0.0/16", service_cidr = "10.205.0.0/16" }
 }
 
 control_plane = { count = 1, machine_type = "medium" }
@@ -15,20 +16,14 @@ talos_version      = "v1.14.1"
 kubernetes_version = "1.36.8"
 
 settings = {
-  ALERTING                    = "false"
   CONTROL_REPLICAS_MAX        = "1"
   CONTROL_REPLICAS_MIN        = "1"
   DASHBOARD_REPLICAS          = "1"
   ENGINE_REPLICAS_MAX         = "1"
   ENGINE_REPLICAS_MIN         = "1"
-  FDB_BACKUP_MODE             = "none"
   FDB_BACKUP_RETENTION_DAYS   = "0"
   FDB_BACKUP_SNAPSHOT_SECONDS = "0"
   FDB_VOLUME_SIZE             = "8Gi"
-  LOGS_RETENTION_DAYS         = "1"
-  METRICS_RETENTION_DAYS      = "1"
   SECRET_STORE                = "local"
-  TAILSCALE                   = "false"
   TLS_ISSUER                  = "self-signed"
-  TRACES_RETENTION_DAYS       = "1"
 }

@@ -56,9 +56,9 @@ module "observability" {
   permissions_boundary = var.permissions_boundary
 
   stores = {
-    loki   = { retention_days = tonumber(var.settings.LOGS_RETENTION_DAYS) }
-    tempo  = { retention_days = tonumber(var.settings.TRACES_RETENTION_DAYS) }
-    thanos = { retention_days = tonumber(var.settings.METRICS_RETENTION_DAYS) }
+    loki   = { retention_days = var.observability_retention_days.logs }
+    tempo  = { retention_days = var.observability_retention_days.traces }
+    thanos = { retention_days = var.observability_retention_days.metrics }
   }
 }
 

@@ -38,23 +38,19 @@ kubernetes_version = "1.36.8"
 deletion_protection = true
 
 settings = {
-  ALERTING                    = "true"
   CONTROL_REPLICAS_MAX        = "6"
   CONTROL_REPLICAS_MIN        = "2"
   DASHBOARD_REPLICAS          = "2"
   ENGINE_REPLICAS_MAX         = "15"
   ENGINE_REPLICAS_MIN         = "3"
-  FDB_BACKUP_MODE             = "continuous"
   FDB_BACKUP_RETENTION_DAYS   = "30"
   FDB_BACKUP_SNAPSHOT_SECONDS = "3600"
   FDB_VOLUME_SIZE             = "64Gi"
-  LOGS_RETENTION_DAYS         = "30"
-  METRICS_RETENTION_DAYS      = "365"
   SECRET_STORE                = "production"
-  TAILSCALE                   = "true"
   TLS_ISSUER                  = "letsencrypt-production"
-  TRACES_RETENTION_DAYS       = "7"
 }
+
+observability_retention_days = { logs = 30, traces = 7, metrics = 365 }
 
 tailscale = { auth_key_parameter = "/inferadb/production/tailscale" }
 

@@ -208,6 +208,15 @@ variable "settings" {
   type        = map(string)
 }
 
+variable "observability_retention_days" {
+  description = "Days after which the buckets of each region delete logs, traces and metrics."
+  type = object({
+    logs    = number
+    traces  = number
+    metrics = number
+  })
+}
+
 variable "deletion_protection" {
   description = "Prevents clusters and backup stores from being destroyed or replaced. Set it to `false` and apply before you destroy them."
   type        = bool
@@ -219,11 +228,6 @@ variable "tailscale" {
     auth_key_parameter = string
   })
   default = null
-
-  validation {
-    condition     = (var.tailscale != null) == (lookup(var.settings, "TAILSCALE", "false") == "true")
-    error_message = "Set `settings.TAILSCALE` to `\"true\"` with `tailscale`, and to `\"false\"` without it."
-  }
 }
 
 variable "costs" {

@@ -38,23 +38,19 @@ kubernetes_version = "1.36.8"
 deletion_protection = false
 
 settings = {
-  ALERTING                    = "false"
   CONTROL_REPLICAS_MAX        = "2"
   CONTROL_REPLICAS_MIN        = "2"
   DASHBOARD_REPLICAS          = "1"
   ENGINE_REPLICAS_MAX         = "2"
   ENGINE_REPLICAS_MIN         = "2"
-  FDB_BACKUP_MODE             = "daily"
   FDB_BACKUP_RETENTION_DAYS   = "30"
   FDB_BACKUP_SNAPSHOT_SECONDS = "86400"
   FDB_VOLUME_SIZE             = "64Gi"
-  LOGS_RETENTION_DAYS         = "30"
-  METRICS_RETENTION_DAYS      = "90"
   SECRET_STORE                = "staging"
-  TAILSCALE                   = "true"
   TLS_ISSUER                  = "letsencrypt-staging"
-  TRACES_RETENTION_DAYS       = "7"
 }
+
+observability_retention_days = { logs = 30, traces = 7, metrics = 90 }
 
 tailscale = { auth_key_parameter = "/inferadb/staging/tailscale" }
 

@@ -106,21 +106,15 @@ locals {
 
   # Required in `settings`, so that `cluster_settings` has the same keys in every cluster.
   setting_names = [
-    "ALERTING",
     "CONTROL_REPLICAS_MAX",
     "CONTROL_REPLICAS_MIN",
     "DASHBOARD_REPLICAS",
     "ENGINE_REPLICAS_MAX",
     "ENGINE_REPLICAS_MIN",
-    "FDB_BACKUP_MODE",
     "FDB_BACKUP_RETENTION_DAYS",
     "FDB_BACKUP_SNAPSHOT_SECONDS",
     "FDB_VOLUME_SIZE",
-    "LOGS_RETENTION_DAYS",
-    "METRICS_RETENTION_DAYS",
     "SECRET_STORE",
-    "TAILSCALE",
     "TLS_ISSUER",
-    "TRACES_RETENTION_DAYS",
   ]
 }

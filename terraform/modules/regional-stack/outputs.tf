@@ -93,13 +93,9 @@ output "cluster_settings" {
       ACTIVE_REGION_DNS   = cidrhost(try(var.active_region.service_cidr, var.service_cidr), 10) # Talos' address for CoreDNS
       ENVIRONMENT         = var.environment
       REGION              = var.region.name
-      PROVIDER_TYPE       = var.region.provider_type
       ACCOUNT_ID          = var.region.provider_type == "aws" ? local.region.account_id : ""
       PROVIDER_REGION     = var.region.provider_region
-      ZONES               = join(",", var.region.zones)
-      NETWORK_CIDR        = var.cidr_block
       POD_CIDR            = var.pod_cidr
-      SERVICE_CIDR        = var.service_cidr
       DNS_ZONE            = try(var.dns.zone, "localhost")
       DNS_RECORD          = try(var.dns.record, "api")
       FDB_REDUNDANCY_MODE = var.fdb_redundancy_mode

@@ -405,8 +405,8 @@ variable "settings" {
   }
 
   validation {
-    condition     = contains(["none", "daily", "continuous"], lookup(var.settings, "FDB_BACKUP_MODE", "none")) && (lookup(var.settings, "FDB_BACKUP_MODE", "none") == "none") == (var.backup == null)
-    error_message = "`FDB_BACKUP_MODE` must be `none` without `backup`, and `daily` or `continuous` with it."
+    condition     = (lookup(var.settings, "FDB_BACKUP_SNAPSHOT_SECONDS", "0") == "0") == (var.backup == null)
+    error_message = "`FDB_BACKUP_SNAPSHOT_SECONDS` must be `0` without `backup`, and greater with it."
   }
 
   validation {

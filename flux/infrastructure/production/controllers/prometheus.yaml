@@ -1,5 +1,5 @@
 # Two replicas in different zones, so that the loss of a zone raises alerts. Their volumes only have recent metrics:
-# METRICS_RETENTION_DAYS is for object storage.
+# Terraform's `observability_retention_days` is for object storage.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,4 +1,4 @@
-# The volume only has recent metrics. METRICS_RETENTION_DAYS is for object storage.
+# The volume only has recent metrics. Terraform's `observability_retention_days` is for object storage.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

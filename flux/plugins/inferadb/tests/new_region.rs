@@ -98,7 +98,7 @@ fn settings(repo: &Repo, cluster: &str) -> Value {
     let built = repo.build(&[cluster]);
     let kustomizations = built["clusters"][0]["kustomizations"].as_array().unwrap();
     let names: BTreeSet<_> = kustomizations.iter().map(|one| one["name"].as_str().unwrap()).collect();
-    assert_eq!(names, BTreeSet::from(["apps", "configs", "controllers", "flux-system", "sources"]));
+    assert_eq!(names, BTreeSet::from(["apps", "configs", "controllers", "database", "flux-system", "operations", "sources"]));
     for one in kustomizations {
         assert!(one["error"].is_null(), "{one:#}");
     }
@@ -145,13 +145,12 @@ fn adds_a_region_that_builds_and_validates() {
         ("DATABASE_ROLE", "standby"),
         ("ACTIVE_REGION_DNS", "10.230.0.10"),
         ("PROVIDER_REGION", "eu-west-2"),
-        ("ZONES", "eu-west-2a,eu-west-2b,eu-west-2c"),
         ("POD_CIDR", "10.150.0.0/16"),
         (
             "FDB_BACKUP_URL",
             "blobstore://@s3.eu-west-2.amazonaws.com/staging-lon1?bucket=inferadb-staging-lon1-fdb-backup&region=eu-west-2&secure_connection=1",
         ),
-        ("METRICS_RETENTION_DAYS", "90"),
+        ("FDB_BACKUP_RETENTION_DAYS", "30"),
     ] {
         assert_eq!(settings[key], value, "{key}");
     }
@@ -235,6 +234,8 @@ fn refuses_environments_that_do_not_support_the_region() {
     for provider in ["gcp", "digitalocean", "docker"] {
         refuses(&repo, &["lon1", "--provider", provider, "--env=staging"], &["`aws` only", provider]);
     }
+    repo.write("terraform/regions/_template/gcp/variables.tf", "");
+    refuses(&repo, &["lon1", "--provider=gcp", "--env=staging"], &["environment `staging` supports `aws` only"]);
     refuses(
         &repo,
         &["bjs1", "--provider=aws", "--env=staging", "--provider-region=cn-north-1", "--backup-replica-region=cn-northwest-1"],
@@ -260,10 +261,10 @@ fn refuses_invalid_options() {
             "--cidr",
         ],
     );
-    // The pods of dev, which are only in the settings of its cluster.
+    // The pods of dev.
     refuses(
         &["--cidr=10.50.0.0/16", "--pod-cidr=10.105.128.0/20"],
-        &["flux/clusters/dev-local/cluster-settings.yaml", "--pod-cidr"],
+        &["terraform/environments/dev/terraform.tfvars", "--pod-cidr"],
     );
     refuses(&["--cidr=10.50.3.0/16"], &["Did you mean `10.50.0.0/16`"]);
     refuses(&["--zones=eu-west-2a,eu-west-2b"], &["three different zones of `eu-west-2`"]);
@@ -300,7 +301,7 @@ fn adds_a_second_region_that_another_environment_has() {
     assert!(written.contains("  nyc1   = { cidr_block = \"10.10.0.0/16\", pod_cidr = \"10.110.0.0/16\", service_cidr = \"10.210.0.0/16\", failover = \"PRIMARY\" }\n"), "{written}");
     assert!(written.contains("  london = { cidr_block = \"10.1.0.0/16\""), "{written}");
     let (staging, production) = (settings(&repo, "staging-london"), settings(&repo, "prod-london"));
-    assert_eq!(staging["ZONES"], production["ZONES"]);
+    assert_eq!(staging["PROVIDER_REGION"], production["PROVIDER_REGION"]);
     assert_eq!(production["FDB_NODES"], "9");
     assert_eq!(production["FDB_BACKUP_BUCKET"], "inferadb-production-london-fdb-backup");
     validates(&repo);
@@ -330,8 +331,8 @@ fn adds_regions_with_any_names() {
                 prop_assert_eq!(ran.code, 0, "{}", ran.err);
             }
             let clusters: Vec<Value> = names.iter().map(|name| settings(&repo, &format!("staging-{name}"))).collect();
-            let networks: BTreeSet<&str> = clusters.iter().map(|settings| settings["NETWORK_CIDR"].as_str().unwrap()).collect();
-            prop_assert_eq!(networks.len(), names.len());
+            let pod_blocks: BTreeSet<&str> = clusters.iter().map(|settings| settings["POD_CIDR"].as_str().unwrap()).collect();
+            prop_assert_eq!(pod_blocks.len(), names.len());
             validates(&repo);
             Ok(())
         },

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use ipnet::Ipv4Net;
 
-use super::cluster_settings::ClusterSettings;
 use super::environments::{environment_names, used_cidr_blocks};
 use super::error::RegionError;
 use crate::cli::NewRegionArgs;
@@ -24,16 +23,11 @@ pub(super) struct UsedCidrBlock {
     owner: String,
 }
 
-/// Returns the CIDR blocks of all regions, from Terraform's values and the settings of clusters.
-pub(super) fn find_used(root: &Path, clusters: &[ClusterSettings]) -> Result<Vec<UsedCidrBlock>> {
+/// Returns the CIDR blocks of all regions, from Terraform's values.
+pub(super) fn find_used(root: &Path) -> Result<Vec<UsedCidrBlock>> {
     let mut used = Vec::new();
     for environment in environment_names(root) {
         used.extend(used_cidr_blocks(root, &environment)?);
-    }
-    for cluster in clusters {
-        for key in ["NETWORK_CIDR", "POD_CIDR", "SERVICE_CIDR"] {
-            used.extend(cluster.get(key).map(|block| (block.to_owned(), format!("used in `{}`", cluster.path))));
-        }
     }
     // Terraform reports invalid blocks.
     Ok(used.into_iter().filter_map(|(block, owner)| Some(UsedCidrBlock { block: block.parse().ok()?, owner })).collect())

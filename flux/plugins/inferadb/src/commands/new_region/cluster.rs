@@ -20,12 +20,8 @@ pub(super) fn settings(template: &ClusterSettings, region: &Region, cidr_blocks:
         ("CLUSTER_NAME", template.cluster_in(&region.name)?),
         ("DATABASE_ROLE", "standby".to_owned()),
         ("REGION", region.name.clone()),
-        ("PROVIDER_TYPE", region.provider.to_owned()),
         ("PROVIDER_REGION", region.provider_region.clone()),
-        ("ZONES", region.zones.join(",")),
-        ("NETWORK_CIDR", cidr_blocks.network.to_string()),
         ("POD_CIDR", cidr_blocks.pods.to_string()),
-        ("SERVICE_CIDR", cidr_blocks.services.to_string()),
         ("FDB_BACKUP_URL", backup_url(template, region, &bucket)?),
         ("FDB_BACKUP_BUCKET", bucket),
     ] {

@@ -55,6 +55,12 @@ impl Environment {
         &self.folder
     }
 
+    /// Returns the provider of the environment's regions, whose modules are in `regions/REGION/PROVIDER`.
+    pub(super) fn provider(&self) -> Result<&str> {
+        let source = self.regions_file.blocks("module").find_map(|block| block.body.get_attribute("source")?.value.as_str());
+        source.and_then(|source| source.rsplit('/').next()).ok_or_else(|| self.regions_file.missing("module of a region"))
+    }
+
     /// Returns the path of the `.tfvars` file that creates a region.
     pub(super) fn region_values_path(&self, region: &str) -> String {
         format!("{}/{region}.tfvars", self.folder)

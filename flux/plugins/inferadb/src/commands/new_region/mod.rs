@@ -40,8 +40,8 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
     let template = cluster_settings::find_template(&clusters, &environment.name)?;
     let cluster_folder = template.folder_in(name)?;
     check_is_new(&root, name, &environment, &cluster_folder)?;
-    let region = Region::new(args, &root, &tree, template)?;
-    let cidr_blocks = cidr_blocks::choose(args, &cidr_blocks::find_used(&root, &clusters)?)?;
+    let region = Region::new(args, &root, &tree, environment.provider()?, template)?;
+    let cidr_blocks = cidr_blocks::choose(args, &cidr_blocks::find_used(&root)?)?;
     let settings = cluster::settings(template, &region, &cidr_blocks)?;
 
     let mut changes = Changes::new(&root);

@@ -31,8 +31,7 @@ fn steps(environment: &Environment, region: &Region, cluster_folder: &str) -> Ve
     if region.provider == "aws" {
         add(
             format!(
-                "Check that your AWS account has the zones {}. If not, change `zones` in terraform/regions/{name}/aws/variables.tf and \
-                 `ZONES` in {cluster_folder}/cluster-settings.yaml.",
+                "Check that your AWS account has the zones {}. If not, change `zones` in terraform/regions/{name}/aws/variables.tf.",
                 region.zones.join(", ")
             ),
             vec![format!(

@@ -56,13 +56,19 @@ pub(super) fn check_name(name: &str) -> Result<()> {
 
 impl Region {
     /// Reads the module of the region if it exists, or else creates it from the template.
-    pub(super) fn new(args: &NewRegionArgs, root: &Path, tree: &Tree, environment: &ClusterSettings) -> Result<Self> {
+    pub(super) fn new(
+        args: &NewRegionArgs,
+        root: &Path,
+        tree: &Tree,
+        existing_provider: &str,
+        template: &ClusterSettings,
+    ) -> Result<Self> {
         let (name, provider) = (args.name.as_str(), args.provider.as_str());
         if !tree.has_folder(&format!("{TEMPLATE}/{provider}")) {
             return Err(RegionError::NoTemplate { provider, available: subfolders(tree, TEMPLATE) }.into());
         }
-        let existing = environment.require("PROVIDER_TYPE")?.to_owned();
-        if existing != provider {
+        if existing_provider != provider {
+            let existing = existing_provider.to_owned();
             return Err(RegionError::OtherProvider { environment: args.environment.clone(), existing }.into());
         }
         let folder = format!("{REGIONS}/{name}/{provider}");
@@ -71,7 +77,7 @@ impl Region {
         } else {
             Self::from_template(args, root, tree, &folder)?
         };
-        let existing = environment.require("PROVIDER_REGION")?.to_owned();
+        let existing = template.require("PROVIDER_REGION")?.to_owned();
         if args.provider == Provider::Aws && partition(&existing) != partition(&region.provider_region) {
             return Err(RegionError::OtherPartition { region: region.provider_region, existing }.into());
         }
