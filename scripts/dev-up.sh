@@ -38,5 +38,6 @@ The cluster is ready:
   export KUBECONFIG=$dev/kubeconfig TALOSCONFIG=$dev/talosconfig
   kubectl get --raw /readyz
 
-To deploy this checkout's flux/ directory to it, run scripts/dev-flux.sh.
+To deploy this checkout's flux/ directory to it, run scripts/dev-flux.sh. InferaDB's services need images that you build:
+see docs/getting-started.md.
 TEXT
