@@ -299,7 +299,8 @@ fn adds_a_second_region_that_another_environment_has() {
     assert_success(&repo.run(&other));
     let written = read(&repo, "terraform/environments/production/london.tfvars");
     assert!(written.contains("  nyc1   = { cidr_block = \"10.10.0.0/16\", pod_cidr = \"10.110.0.0/16\", service_cidr = \"10.210.0.0/16\", failover = \"PRIMARY\" }\n"), "{written}");
-    assert!(written.contains("  london = { cidr_block = \"10.1.0.0/16\""), "{written}");
+    // Staging's new region has taken the blocks of sfo1.
+    assert!(written.contains("  london = { cidr_block = \"10.50.0.0/16\""), "{written}");
     let (staging, production) = (settings(&repo, "staging-london"), settings(&repo, "prod-london"));
     assert_eq!(staging["PROVIDER_REGION"], production["PROVIDER_REGION"]);
     assert_eq!(production["FDB_NODES"], "9");
