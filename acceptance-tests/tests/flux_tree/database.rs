@@ -46,7 +46,7 @@ fn a_drain_takes_one_process_of_each_class() {
 #[test]
 fn processes_stay_on_their_nodes() {
     let Some(objects) = built_objects("processes_stay_on_their_nodes") else { return };
-    for cluster in clusters().filter(|cluster| setting(cluster, "PROVIDER_TYPE") == "aws") {
+    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
         let spec = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"];
         assert_eq!(spec["automationOptions"]["podUpdateStrategy"], "Delete", "{cluster}");
         assert_eq!(spec["automationOptions"]["maxConcurrentReplacements"], 1, "{cluster}");

@@ -56,6 +56,19 @@ func (c *cluster) path(name ...string) string {
 	return filepath.Join(c.dir, filepath.Join(name...))
 }
 
+// serviceCIDR searches all .tfvars files of the environment, because temporary regions have their own.
+func (c *cluster) serviceCIDR() string {
+	files, err := filepath.Glob(filepath.Join(*repository, "terraform/environments", c.settings.text("ENVIRONMENT"), "*.tfvars"))
+	check(err)
+	for _, file := range files {
+		if block := readVariables(read(file)).text("regions", c.settings.text("REGION"), "service_cidr"); block != "" {
+			return block
+		}
+	}
+	c.t.Fatalf("no service_cidr for the region %s in %v", c.settings.text("REGION"), files)
+	return ""
+}
+
 // startControlPlane starts etcd and Kubernetes with the settings of Talos.
 func (c *cluster) startControlPlane(talos machineConfig) {
 	store, peers := "http://"+freeAddress(), "http://"+freeAddress()
@@ -72,7 +85,7 @@ func (c *cluster) startControlPlane(talos machineConfig) {
 	c.serve("kube-apiserver", "--etcd-servers="+store, "--bind-address=127.0.0.1", "--secure-port="+port,
 		"--tls-cert-file=server.crt", "--tls-private-key-file=server.key",
 		"--service-account-key-file=server.key", "--service-account-signing-key-file=server.key", "--service-account-issuer=https://127.0.0.1",
-		"--service-cluster-ip-range="+c.settings.text("SERVICE_CIDR"), "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1",
+		"--service-cluster-ip-range="+c.serviceCIDR(), "--endpoint-reconciler-type=none", "--advertise-address=127.0.0.1",
 		"--token-auth-file="+write(c.path("tokens.csv"), []byte(token+",admin,admin,system:masters\n")),
 		"--admission-control-config-file="+write(c.path("admission.json"), encode(talos.admission())),
 		"--egress-selector-config-file="+write(c.path("egress.json"), encode(c.egressConfiguration())),

@@ -60,10 +60,18 @@ func (c *cluster) startNodes(talos machineConfig) {
 	c.standIn("Pod", c.preparePod)
 }
 
+func (c *cluster) isOnAWS() bool {
+	return c.settings.text("ACCOUNT_ID") != ""
+}
+
 // nodesOf returns the nodes of a pool as the provider creates them.
 func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes []object) {
 	machineType, size := c.machineType(pool.text("machine_type"))
-	zones := strings.Split(c.settings.text("ZONES"), ",")
+	region := c.settings.text("PROVIDER_REGION")
+	zones := []string{region}
+	if c.isOnAWS() {
+		zones = []string{region + "a", region + "b", region + "c"}
+	}
 	if own := pool.texts("zones"); own != nil {
 		zones = own
 	}
@@ -81,7 +89,7 @@ func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes [
 		nodes = append(nodes, newObject("v1", "Node", "", name, object{
 			"metadata": object{"labels": merged(pool.at("labels"), object{
 				hostnameLabel: name, "inferadb.com/node": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",
-				"topology.kubernetes.io/region": c.settings["PROVIDER_REGION"], zoneLabel: zones[i%len(zones)],
+				"topology.kubernetes.io/region": region, zoneLabel: zones[i%len(zones)],
 				"node.kubernetes.io/instance-type": machineType,
 			})},
 			"spec": object{"taints": taints},
@@ -98,7 +106,10 @@ func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes [
 func (c *cluster) machineType(name string) (string, resources) {
 	row := regexp.MustCompile("(?m)^\\| `" + regexp.QuoteMeta(name) + "` \\| `(.+)` \\| `(.+)` \\|$")
 	if cells := row.FindStringSubmatch(read(*repository, "docs/index.md")); cells != nil {
-		name = map[string]string{"aws": cells[1], "docker": cells[2]}[c.settings.text("PROVIDER_TYPE")]
+		name = cells[2]
+		if c.isOnAWS() {
+			name = cells[1]
+		}
 	}
 	var cpus, gibibytes int64
 	if _, err := fmt.Sscanf(name, "%dcpu-%dgib", &cpus, &gibibytes); err == nil {
