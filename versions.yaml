@@ -97,6 +97,7 @@ envoy_gateway:
 valkey:
   preferred: 9.0.1
   source: valkey-io/valkey-helm, appVersion of chart 0.9.0; the user ID is from Dockerfile.template of valkey-io/valkey-container
+
 kyverno:
   preferred: v1.19.1
   source: kyverno/kyverno v1.19.1; acceptance-tests/tools/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
@@ -122,24 +123,6 @@ flagger:
   kubernetes: { from: "1.19" }
   chart: oci://ghcr.io/fluxcd/charts/flagger
   source: fluxcd/flagger v1.44.0, charts/flagger/Chart.yaml (kubeVersion)
-
-terraform:
-  preferred: 1.11.4
-  supported: { from: "1.11" }
-  source: plugin protocol 5.8 of hashicorp/terraform v1.11
-
-opentofu:
-  preferred: 1.12.6
-  supported: { from: "1.12" }
-  source: acceptance-tests/tools/tofu/go.mod builds it
-
-kwok:
-  preferred: v0.8.0
-  source: acceptance-tests/tools/flux-live/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
-
-moto:
-  preferred: 5.2.5
-  source: acceptance-tests/sandbox/moto/requirements.txt installs it
 
 # The next five versions are those of Helm charts.
 external_secrets:
@@ -232,3 +215,21 @@ registry:
 trivy:
   preferred: v0.72.0
   source: aquasecurity/trivy-operator v0.32.0, deploy/helm/values.yaml (the version that the operator runs)
+
+terraform:
+  preferred: 1.11.4
+  supported: { from: "1.11" }
+  source: plugin protocol 5.8 of hashicorp/terraform v1.11
+
+opentofu:
+  preferred: 1.12.6
+  supported: { from: "1.12" }
+  source: acceptance-tests/tools/tofu/go.mod builds it
+
+kwok:
+  preferred: v0.8.0
+  source: acceptance-tests/tools/flux-live/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
+
+moto:
+  preferred: 5.2.5
+  source: acceptance-tests/sandbox/moto/requirements.txt installs it

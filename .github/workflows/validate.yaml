@@ -40,7 +40,7 @@ jobs:
       - run: make flux
       - run: make flux-diff BASE=HEAD^1 OUTPUT=markdown | tee "$RUNNER_TEMP/diff.md" >>"$GITHUB_STEP_SUMMARY"
         shell: bash # with pipefail
-        continue-on-error: true # after a chart upgrade, only one version can be rendered. The comment says what is not compared
+        continue-on-error: true # after a chart upgrade, only one version can be rendered. The pull request comment lists what is not compared
       - if: github.event.pull_request.head.repo.full_name == github.repository # the token of a fork cannot write
         run: scripts/github.sh comment "$NUMBER" "$RUNNER_TEMP/diff.md"
         env:

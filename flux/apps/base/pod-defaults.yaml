@@ -15,7 +15,7 @@ spec:
     spec:
       priorityClassName: service
       automountServiceAccountToken: false
-      enableServiceLinks: false # the variables would begin with INFERADB_, like the configuration
+      enableServiceLinks: false # Service variables would begin with INFERADB_, like the services' own configuration
       securityContext:
         runAsNonRoot: true
         seccompProfile:

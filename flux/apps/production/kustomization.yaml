@@ -10,7 +10,7 @@ images:
   - name: ghcr.io/inferadb/dashboard
     newTag: v1.2.3 # {"$imagepolicy": "flux-system:dashboard-release:tag"}
 patches:
-  # With a target, because the standby role deletes the Deployment first.
+  # A patch without `target` would fail in a standby, whose role deletes the Deployment first.
   - target:
       kind: Deployment
       name: inferadb-engine

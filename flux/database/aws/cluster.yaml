@@ -30,7 +30,7 @@ spec:
               matchLabelKeys: [foundationdb.org/fdb-process-class]
             - topologyKey: kubernetes.io/hostname
               maxSkew: 1
-              minDomains: ${FDB_NODES} # the pods of a deleted node wait for its successor
+              minDomains: ${FDB_NODES} # the pods of a deleted node wait for its replacement
               whenUnsatisfiable: DoNotSchedule
               labelSelector:
                 matchLabels:

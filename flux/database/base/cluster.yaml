@@ -25,7 +25,7 @@ spec:
     disableLocks: true # only one operator manages the cluster, and it could not write its lock into a standby
   automationOptions:
     podUpdateStrategy: Delete # one node at a time. The default replaces log and stateless processes, which moves them to other nodes
-    maxConcurrentReplacements: 1 # for changes that need a new process. The default is all at once, which the nodes cannot fit
+    maxConcurrentReplacements: 1 # for changes that need a new process. The default replaces all at once, and the nodes have no room for that
     replacements: # of failed processes
       enabled: true
       maxConcurrentReplacements: 1

@@ -1,4 +1,4 @@
-# Serves the database's status as metrics, which the operator does not do for backups and replication, and the cluster file for standbys.
+# Serves the cluster file for standbys, and the database's status as metrics. The operator has no metrics of backups and replication.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

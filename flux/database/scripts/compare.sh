@@ -3,7 +3,7 @@
 # both samples must be in the copy. Keys and values never reach the log.
 export LC_ALL=C
 
-# Writes the first LIMIT keys and values for each first byte. Locked databases can be sampled too.
+# Writes the first LIMIT keys and values of each one-byte prefix. Locked databases can be sampled too.
 sample() { # CLUSTER_FILE LIMIT OUTPUT
   local commands='option on READ_LOCK_AWARE' byte
   for ((byte = 0; byte < 255; byte++)); do

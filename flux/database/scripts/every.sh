@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a script again and again, also after it has failed.
+# Runs a script periodically, even if it fails.
 # Usage: every.sh SECONDS SCRIPT [ARGUMENT...]
 set -euo pipefail
 

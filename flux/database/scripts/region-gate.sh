@@ -34,7 +34,7 @@ if [ -z "$headers" ]; then
   for url in $INTERNET_URLS; do
     if "${request[@]}" "$url" >/dev/null; then reachable=true && break; fi
   done
-  # A new gate must not say `closed` here: clients that serve would stop because of a failed NAT gateway or DNS server.
+  # A new gate must not say `closed` here: a failed NAT gateway or DNS server would then make all ready clients unready.
   $reachable || { echo 'The internet is unreachable.' && exit 0; }
 fi
 

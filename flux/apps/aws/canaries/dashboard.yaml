@@ -19,7 +19,7 @@ spec:
     match:
       - uri: { prefix: / }
   analysis:
-    # A page names scripts that only its own version has.
+    # A page loads scripts that exist only in the version that served it.
     sessionAffinity:
       cookieName: dashboard-canary
       primaryCookieName: dashboard-primary

@@ -19,7 +19,7 @@ spec:
         inferadb.com/replicas: ${CONTROL_REPLICAS_MIN} to ${CONTROL_REPLICAS_MAX}
     spec:
       serviceAccountName: inferadb-control
-      terminationGracePeriodSeconds: 90 # ends within the two minutes of a Spot interruption notice
+      terminationGracePeriodSeconds: 90 # shorter than the two minutes of a Spot interruption notice
       securityContext:
         runAsUser: 65532
         runAsGroup: 65532

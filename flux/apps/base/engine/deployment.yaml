@@ -78,7 +78,7 @@ spec:
               path: /livez
               port: http
               httpHeaders:
-                - { name: X-Forwarded-For, value: 127.0.0.1 } # counted apart from the readiness probe
+                - { name: X-Forwarded-For, value: 127.0.0.1 } # the rate limit counts it separately from the readiness probe
             periodSeconds: 20
             timeoutSeconds: 3
           lifecycle:

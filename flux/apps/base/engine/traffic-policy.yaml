@@ -10,7 +10,7 @@ spec:
     - { group: gateway.networking.k8s.io, kind: GRPCRoute, name: inferadb-engine-grpc }
   timeout:
     http:
-      requestTimeout: 0s # watches stream without an end. Idle streams still time out
+      requestTimeout: 0s # no limit, because watches are endless streams. Idle streams still time out
   rateLimit:
     global:
       rules:

@@ -1,4 +1,4 @@
-# What the built-in role `view` lacks. Neither role can read Secrets.
+# Adds to the built-in role `view`. Neither role can read Secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-# Staging and production include this directory.
+# Runs canary releases. Only staging and production include this directory.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -32,7 +32,7 @@ spec:
     alertmanager:
       enabled: false
     nodeExporter:
-      enabled: false # it needs the host network, which has the instance metadata
+      enabled: false # it needs the host network, where it could read the instance metadata
     # Talos binds the first two to loopback, etcd needs a client certificate, and Cilium replaces kube-proxy.
     kubeControllerManager:
       enabled: false

@@ -20,7 +20,7 @@ spec:
     matchLabels:
       k8s-app: kube-dns
   enableDefaultDeny:
-    ingress: false # on its own, this rule must not block DNS
+    ingress: false # this policy must not block DNS if it is the only one
   ingress:
     - fromEndpoints:
         - matchLabels:

@@ -21,7 +21,7 @@ spec:
     matchLabels:
       app.kubernetes.io/part-of: flux
   enableDefaultDeny:
-    ingress: false # on its own, this rule must not block Flux' artifacts
+    ingress: false # this policy must not block Flux' artifacts if it is the only one
   ingress:
     - fromEndpoints:
         - matchLabels:

@@ -1,4 +1,4 @@
-# Pod Security has one level for a whole namespace. This policy also restricts the other pods of a namespace that needs a lower level for one.
+# Pod Security has one level for a whole namespace. If one pod needs the level `privileged`, this policy still restricts the others.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:

@@ -46,7 +46,7 @@ pub(super) fn access_changes(before: &Side<'_>, after: &Side<'_>, changes: &Clus
     let created = changes.objects.iter().filter(|change| change.kind == ChangeKind::Created && is_new_namespace(&change.id));
     let mut report = network::compare(&objects, &created.map(|change| change.id.name.as_str()).collect(), detail);
     if !report.changes.is_empty() && !changes.failures.is_empty() {
-        report.notes.push("not evaluated: policies in what is not compared".to_owned());
+        report.notes.push("not evaluated: policies in the parts that were not compared".to_owned());
     }
     report
 }
