@@ -86,18 +86,18 @@ printf '\n── Go tools\n'
 wait $tools && code=0 || code=$?
 cat "$logs/tools.out"
 [ "$code" -eq 0 ] || { echo 'Go tools' >>"$failed_steps" && summary; }
-# The unit tests do not keep all cores busy either, because many wait for other processes. The output of the steps beside them follows.
+# Tests do not keep all cores busy either, because they wait for other processes. The output of the steps beside them follows theirs.
 (
   step 'provider documentation' make docs-check
   step 'clippy' clippy
   step 'other linters' make lint-terraform lint-shell lint-workflows lint-words lint-dependencies
   step 'flux tree' make flux
+  step 'unit tests' make unit
   step 'AWS tests' make test-aws
-  step 'Docker tests' make test-docker
 ) >"$logs/beside.out" 2>&1 &
 beside=$!
-step 'unit tests' make unit
+step 'Docker tests' make test-docker
+step 'acceptance tests' make acceptance
 wait $beside
 cat "$logs/beside.out"
-step 'acceptance tests' make acceptance
 summary
