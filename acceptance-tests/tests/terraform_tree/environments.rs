@@ -133,11 +133,6 @@ async fn creates_and_destroys_production() {
     assert_eq!(urls["sfo1"], format!("https://{issuer}"));
     assert_eq!(tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"], "inferadb-production-sfo1-loki");
     assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
-    let promoted = tree.apply(STAGING, &["-var-file=drill.tfvars", "-var=active_region=sfo1"]).await.succeeds();
-    assert!(promoted.planned().is_empty(), "a promotion must change no resource: {}", promoted.report());
-    let settings = tree.output(STAGING, "cluster_settings").await;
-    assert_eq!([&settings["nyc1"]["DATABASE_ROLE"], &settings["sfo1"]["DATABASE_ROLE"]], ["standby", "active"]);
-    assert_eq!(settings["nyc1"]["ACTIVE_REGION_DNS"], "10.240.0.10");
     assert_eq!(
         tree.count("bucket").await,
         7,
@@ -249,6 +244,11 @@ async fn staging_drill() {
     assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
     assert_documented_settings(&tree, STAGING, "sfo1", "staging-sfo1").await;
     assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
+    let promoted = tree.apply(STAGING, &["-var-file=drill.tfvars", "-var=active_region=sfo1"]).await.succeeds();
+    assert!(promoted.planned().is_empty(), "a promotion must change no resource: {}", promoted.report());
+    let settings = tree.output(STAGING, "cluster_settings").await;
+    assert_eq!([&settings["nyc1"]["DATABASE_ROLE"], &settings["sfo1"]["DATABASE_ROLE"]], ["standby", "active"]);
+    assert_eq!(settings["nyc1"]["ACTIVE_REGION_DNS"], "10.240.0.10");
     run_boto3(&tree, "boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', Body=b'x')").await;
 
     let ended = tree.apply(STAGING, &[]).await.succeeds();
