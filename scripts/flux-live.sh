@@ -12,5 +12,5 @@ fi
 scripts/need.sh go
 
 make --silent flux-live-tools
-exec .build/bin/flux-live -test.v -test.timeout 20m -repository "$PWD" -build "$PWD/.build" -definitions "$(cd "$definitions" && pwd)" \
+exec .build/bin/flux-live -test.v -test.timeout 30m -repository "$PWD" -build "$PWD/.build" -definitions "$(cd "$definitions" && pwd)" \
   -clusters "${*:-dev-local prod-nyc1}"

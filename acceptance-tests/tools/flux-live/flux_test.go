@@ -33,9 +33,6 @@ func (c *cluster) bootstrap() *source {
 		credentials := object{"username": []byte("git"), "password": []byte(s.password), "ca.crt": authority.pem}
 		c.install("kubectl", newObject("v1", "Secret", fluxNamespace, name, object{"data": credentials}))
 	}
-	if c.settings.text("ENVIRONMENT") != "dev" {
-		c.createManualSecrets()
-	}
 
 	s.publish()
 	objects := c.objectsOfInstance(instance, s)
@@ -92,20 +89,6 @@ func (c *cluster) objectsOfInstance(instance object, s *source) []object {
 		c.t.Fatalf("cannot apply the patches of the FluxInstance: %v", err)
 	}
 	return parse(string(built))
-}
-
-// createManualSecrets creates the Secrets of flux/bootstrap.yaml once their namespaces exist.
-func (c *cluster) createManualSecrets() {
-	secrets := parse(read(*repository, "flux/bootstrap.yaml"))
-	c.standIn("Namespace", func(namespace object) (err error) {
-		for _, secret := range secrets {
-			if secret.namespace() == namespace.name() {
-				c.note("Secrets that a person creates", key(secret.namespace(), secret.name()))
-				err = errors.Join(err, c.create(nil, merged(secret, object{"metadata": object{"annotations": object{unknownKeys: "true"}}})))
-			}
-		}
-		return err
-	})
 }
 
 // fetchSource marks a source on the internet as ready.

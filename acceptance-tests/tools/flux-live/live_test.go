@@ -69,7 +69,7 @@ func (c *cluster) startOperators() {
 	c.startEnvoyGateway()
 	c.startFoundationDB()
 	c.startFlagger()
-	c.startPrometheus()
+	c.standIn(releaseKind, c.createPrometheus)
 }
 
 func (c *cluster) testConvergence(*source) {
@@ -85,6 +85,7 @@ func (c *cluster) testConvergence(*source) {
 		}
 		return errors.Join(err, c.workloadsRun())
 	})
+	c.awaitReady("") // a Secret that arrives late can start another reconciliation
 }
 
 // testSecondReconciliation finds fields that Flux and another controller both set. One manual change shows that changes are noticed.

@@ -24,7 +24,3 @@ func (c *cluster) createPrometheus(release object) error {
 	}
 	return nil
 }
-
-func (c *cluster) startPrometheus() {
-	c.standIn(releaseKind, c.createPrometheus)
-}

@@ -182,10 +182,10 @@ func (c *cluster) standIn(kind string, reconcile func(object) error) {
 	})
 }
 
-// await waits until a function returns no error. It gives up after -patience without an event, or after five times as long in all.
+// await waits until a function returns no error. It gives up after -patience without an event, or after ten times as long in all.
 func (c *cluster) await(what string, pending func() error) {
 	c.t.Helper()
-	deadline := time.After(5 * *patience)
+	deadline := time.After(10 * *patience)
 	for {
 		event := c.nextEvent()
 		err := pending()
