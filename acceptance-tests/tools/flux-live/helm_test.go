@@ -132,8 +132,14 @@ func (c *cluster) installRelease(release object, name, version string, valuesFro
 		write(filepath.Join(directory, "kustomization.yaml"), encode(object{"resources": []string{"rendered.yaml"}, "patches": patches, "images": images}))
 		args = append(args, "--post-renderer=kustomize", "--post-renderer-args="+directory)
 	}
-	_, err := c.run("helm", args...)
-	return err
+	// Retry as helm-controller does. Helm waits only a minute for definitions, which a busy machine can exceed.
+	for attempt := 1; ; attempt++ {
+		_, err := c.run("helm", args...)
+		if err == nil || attempt == 3 || c.ctx.Err() != nil {
+			return err
+		}
+		c.t.Logf("%s failed: %v", release.id(), err)
+	}
 }
 
 // copyChart moves `crds` into a subchart. Helm does not store those in the release's Secret, which has no room for Kyverno's definitions.
