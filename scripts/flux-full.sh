@@ -13,7 +13,7 @@ scripts/need.sh rust go
 make --silent .build/bin/kustomize
 cargo build --locked --workspace --bin flux-inferadb
 objects=.build/flux-full.json
-target/debug/flux-inferadb build --kustomize .build/bin/kustomize --vars flux/bootstrap.yaml --output json >"$objects"
+target/debug/flux-inferadb build --kustomize .build/bin/kustomize --vars flux/bootstrap.yaml --releases never --output json >"$objects"
 
 # Everything that can change the result: tests, programs, the files that they read, and the objects.
 inputs=$(find Makefile Cargo.lock scripts/{charts,flux-full}.sh versions.yaml acceptance-tests/{api-server,tools/charts,tools/kubernetes} flux/plugins/inferadb/tests/{server_side,support} \

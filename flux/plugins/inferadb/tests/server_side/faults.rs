@@ -35,7 +35,7 @@ fn rejects_invalid_objects() {
         "/spec/template/spec/containers/0/securityContext/allowPrivilegeEscalation",
         json!(true),
     );
-    cluster.set("Service inferadb/inferadb-engine", "/spec/ports/0/port", json!(70000));
+    cluster.set("Service inferadb/region-gate", "/spec/ports/0/port", json!(70000));
     cluster.set("PodDisruptionBudget inferadb/inferadb-engine", "/metadata/namespace", json!("inferdb"));
     cluster
         .objects
@@ -50,7 +50,7 @@ fn rejects_invalid_objects() {
             ("HelmRelease cert-manager/cert-manager", "either chart or chartRef must be set"),
             ("Kustomization flux-system/apps", "Unsupported value: \"HelmChart\""),
             ("Deployment kubelet-serving-cert-approver/kubelet-serving-cert-approver", "field not declared in schema"),
-            ("Service inferadb/inferadb-engine", "must be between 1 and 65535"),
+            ("Service inferadb/region-gate", "must be between 1 and 65535"),
             ("PodDisruptionBudget inferdb/inferadb-engine", "namespaces \"inferdb\" not found"),
             ("Unheard default/of", "unknown kind Unheard in example.com/v1"),
             ("Pod default/one", "violates PodSecurity \"restricted:latest\""),
