@@ -200,12 +200,15 @@ func (c *cluster) testProtection(s *source) {
 		}
 	}
 
-	c.awaitReady(c.push(s))
-	for _, e := range protected {
-		if !c.exists(e) {
-			c.t.Errorf("%s %s was pruned", e.kind, key(e.namespace, e.name))
+	// Deferred, because a Kustomization that waits for a pruned object never becomes ready.
+	defer func() {
+		for _, e := range protected {
+			if c.ctx.Err() == nil && !c.exists(e) {
+				c.t.Errorf("%s %s was pruned", e.kind, key(e.namespace, e.name))
+			}
 		}
-	}
+	}()
+	c.awaitReady(c.push(s))
 	for _, e := range others {
 		if c.exists(e) {
 			c.t.Errorf("%s %s was not pruned", e.kind, key(e.namespace, e.name))
