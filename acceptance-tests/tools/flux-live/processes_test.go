@@ -11,7 +11,8 @@ import (
 )
 
 // supervise runs a program until its own standard input closes, so that the program also stops if the test is killed.
-const supervise = `exec 3<&0; "$@" 3<&- & child=$!; { read -r _ <&3; kill -KILL "$child" 2>/dev/null; } >/dev/null 2>&1 & wait "$child"`
+// It ignores signals to the process group, after which kube-apiserver would keep waiting for etcd.
+const supervise = `trap "" HUP INT TERM; exec 3<&0; "$@" 3<&- & child=$!; { read -r _ <&3; kill -KILL "$child" 2>/dev/null; } >/dev/null 2>&1 & wait "$child"`
 
 // command returns a program of .build/bin that ignores the user's settings and clusters.
 func (c *cluster) command(ctx context.Context, name string, args ...string) *exec.Cmd {
