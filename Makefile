@@ -322,7 +322,7 @@ $(HELM): acceptance-tests/tools/helm/go.mod acceptance-tests/tools/helm/go.sum
 
 $(KUBE_APISERVER) $(KUBECTL) $(CONTROL_PLANE): acceptance-tests/tools/kubernetes/go.mod acceptance-tests/tools/kubernetes/go.sum
 	@scripts/need.sh go
-	@echo "Building $(@F) (kube-apiserver and kubectl take 5 minutes on two cores, once)"
+	@echo "Building $(@F) (a few minutes, once)"
 	@cd $(<D) && version=$$(go list -m -f '{{.Version}}' k8s.io/kubernetes) && minor=$${version#v*.} && \
 	  $(GO_BUILD) -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$$version \
 	    -X k8s.io/component-base/version.gitMajor=1 -X k8s.io/component-base/version.gitMinor=$${minor%%.*}" \
