@@ -1,4 +1,4 @@
-// Builds the test of `make flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`: the Go proxy of CI lacks a
+// Builds the test of `make flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`: some Go proxies lack a
 // module that only the tests of source-controller use.
 module inferadb.com/acceptance-tests/tools/flux-live
 
@@ -428,7 +428,7 @@ require (
 // As in the go.mod files of both controllers, which need BLAKE3.
 replace github.com/opencontainers/go-digest => github.com/opencontainers/go-digest v1.0.1-0.20220411205349-bde1400a84be
 
-// The Go proxy of CI does not have this version, so source-controller gets v0.18.0.
+// Some Go proxies do not have this version, so source-controller gets v0.18.0.
 exclude github.com/fluxcd/pkg/artifact v0.18.3
 
 // Newer than in ../kubernetes/go.mod, or for CEL in kustomize-controller. With them, Go would compile all of Kubernetes' libraries again.
