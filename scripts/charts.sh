@@ -43,7 +43,6 @@ edit "$chart/values.yaml" "s|[$][{]GatewayImage[}]|docker.io/envoyproxy/gateway:
 
 download github.com/fluxcd/flagger
 copy charts/flagger
-copy charts/loadtester
 
 download github.com/kyverno/kyverno
 copy charts/kyverno
