@@ -1,11 +1,13 @@
 package live
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/fluxcd/cli-utils/pkg/kstatus/status"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,7 +17,8 @@ import (
 type report struct {
 	lock     sync.Mutex
 	standIns map[string][]string
-	problems map[string]error // by the UID of an object
+	problems map[string]map[int64]error // by the UID of an object, and the number of a stand-in
+	started  atomic.Int64               // the number of stand-ins
 }
 
 // note records that a stand-in did something.
@@ -30,19 +33,28 @@ func (r *report) note(standIn, what string) {
 	}
 }
 
-func (r *report) setProblem(o object, err error) {
+// setProblem records a stand-in's result for an object, and returns whether it has changed. Several stand-ins can report on one object.
+func (r *report) setProblem(standIn int64, o object, err error) (changed bool) {
 	r.lock.Lock()
 	defer r.lock.Unlock()
-	if r.problems == nil {
-		r.problems = map[string]error{}
+	uid := o.text("metadata", "uid")
+	if fmt.Sprint(r.problems[uid][standIn]) == fmt.Sprint(err) {
+		return false
 	}
-	r.problems[o.text("metadata", "uid")] = err
+	if r.problems == nil {
+		r.problems = map[string]map[int64]error{}
+	}
+	if r.problems[uid] == nil {
+		r.problems[uid] = map[int64]error{}
+	}
+	r.problems[uid][standIn] = err
+	return true
 }
 
 func (r *report) problem(o object) error {
 	r.lock.Lock()
 	defer r.lock.Unlock()
-	return r.problems[o.text("metadata", "uid")]
+	return errors.Join(slices.Collect(maps.Values(r.problems[o.text("metadata", "uid")]))...)
 }
 
 // summary returns what the cluster runs, and the stand-ins that took part.

@@ -153,8 +153,8 @@ const batch = 250 * time.Millisecond
 
 // standIn calls a function for each object of a kind after each event. Its last error for an object explains a failed test.
 func (c *cluster) standIn(kind string, reconcile func(object) error) {
+	number := c.started.Add(1)
 	c.tasks.Go(func() {
-		failing := map[string]bool{} // another stand-in can report on the same object
 		for {
 			event := c.nextEvent()
 			var retry <-chan time.Time
@@ -163,10 +163,9 @@ func (c *cluster) standIn(kind string, reconcile func(object) error) {
 					continue
 				}
 				err := reconcile(o)
-				if err != nil || failing[o.id()] {
-					c.setProblem(o, err)
+				if c.setProblem(number, o, err) {
+					c.notify() // assertions read the problems too
 				}
-				failing[o.id()] = err != nil
 				if err != nil {
 					retry = time.After(8 * batch) // no event follows when the API server's own caches catch up
 				}
@@ -183,6 +182,7 @@ func (c *cluster) standIn(kind string, reconcile func(object) error) {
 }
 
 // await waits until a function returns no error. It gives up after -patience without an event, or after ten times as long in all.
+// Whatever changes the function's result must call notify.
 func (c *cluster) await(what string, pending func() error) {
 	c.t.Helper()
 	deadline := time.After(10 * *patience)
@@ -204,6 +204,7 @@ func (c *cluster) await(what string, pending func() error) {
 		case <-deadline:
 			cause = errors.New("timed out")
 		}
-		c.t.Fatalf("expected that %s, but %v\n\n%v\n\n%s\n\nLogs: %s", what, cause, err, strings.Join(c.diagnosis(), "\n"), c.log("*"))
+		// The cause comes last: a CI often shows only the end of the output.
+		c.t.Fatalf("the state of the cluster:\n%s\n\n%v\n\nExpected that %s, but %v. Logs: %s", strings.Join(c.diagnosis(), "\n"), err, what, cause, c.log("*"))
 	}
 }
