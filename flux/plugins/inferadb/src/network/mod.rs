@@ -5,6 +5,7 @@
 
 mod access;
 mod cilium;
+mod default_deny;
 mod endpoints;
 mod inventory;
 mod kubernetes;
@@ -21,6 +22,7 @@ use serde_json::Value;
 
 use crate::object::{Object, ObjectId};
 use access::Group;
+pub(crate) use default_deny::DefaultDeny;
 use endpoints::Endpoint;
 use inventory::Inventory;
 

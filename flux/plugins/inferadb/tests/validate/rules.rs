@@ -217,21 +217,46 @@ apps/kustomization.yaml:11: kustomization: Kustomization.kustomize.toolkit.fluxc
 }
 
 #[test]
-fn a_cluster_wide_policy_denies_in_the_namespaces_that_it_selects() {
-    for (expression, is_open) in [
-        ("{key: io.kubernetes.pod.namespace, operator: Exists}", false),
-        ("{key: io.kubernetes.pod.namespace, operator: NotIn, values: [kube-system]}", false),
-        ("{key: io.kubernetes.pod.namespace, operator: NotIn, values: [kube-system, web]}", true),
-        ("{key: app, operator: Exists}", true),
+fn cilium_policies_deny_by_default_in_the_namespaces_that_they_select() {
+    let selecting = |expression: &str| format!("{{endpointSelector: {{matchExpressions: [{expression}]}}, ingress: [{{}}]}}");
+    let cluster_wide = |spec: &str| {
+        format!(
+            "kind: CiliumClusterwideNetworkPolicy
+metadata: {{name: deny}}
+spec: {spec}"
+        )
+    };
+    let namespaced = |spec: &str| {
+        format!(
+            "kind: CiliumNetworkPolicy
+metadata: {{name: deny, namespace: web}}
+spec: {spec}"
+        )
+    };
+    let name = "io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name";
+    for (policy, is_open) in [
+        (cluster_wide(&selecting("{key: io.kubernetes.pod.namespace, operator: Exists}")), false),
+        (cluster_wide(&selecting("{key: io.kubernetes.pod.namespace, operator: NotIn, values: [kube-system]}")), false),
+        (cluster_wide(&selecting("{key: io.kubernetes.pod.namespace, operator: NotIn, values: [kube-system, web]}")), true),
+        (cluster_wide(&selecting(&format!("{{key: {name}, operator: In, values: [web]}}"))), false),
+        (cluster_wide(&selecting("{key: app, operator: Exists}")), true),
+        (cluster_wide("{endpointSelector: {}, ingress: [{}], enableDefaultDeny: {ingress: false}}"), true),
+        (namespaced("{endpointSelector: {}, ingress: [{fromEndpoints: [{}]}]}"), false),
+        (namespaced("{endpointSelector: {}, ingress: [{fromEntities: [all]}]}"), true),
+        (namespaced("{endpointSelector: {}, egress: [{toEntities: [world]}]}"), true),
     ] {
-        let policy = format!(
-            "apiVersion: cilium.io/v2\nkind: CiliumClusterwideNetworkPolicy\nmetadata: {{name: deny}}\n\
-             spec: {{endpointSelector: {{matchExpressions: [{expression}]}}, ingress: [{{}}]}}\n"
-        );
         let repo = repo();
         let infra = INFRA.replacen("  podSelector: {}", "  podSelector: {matchLabels: {a: b}}", 1);
-        repo.write("infra/all.yaml", &format!("{infra}---\n{policy}"));
+        repo.write(
+            "infra/all.yaml",
+            &format!(
+                "{infra}---
+apiVersion: cilium.io/v2
+{policy}
+"
+            ),
+        );
         let out = validate(&repo, &[]).out;
-        assert_eq!(out.contains(": default-deny: "), is_open, "{expression}: {out}");
+        assert_eq!(out.contains(": default-deny: "), is_open, "{policy}: {out}");
     }
 }
