@@ -23,8 +23,6 @@ mod error;
 mod escape;
 mod field_path;
 mod fleet;
-#[cfg(test)]
-mod flux_oracle;
 mod flux_version;
 mod git;
 mod go_template;
@@ -52,6 +50,10 @@ mod sources;
 mod tree;
 mod variables;
 mod yaml;
+
+#[cfg(test)]
+#[path = "../tests/support/programs.rs"]
+mod test_programs;
 
 use cli::Cli;
 use commands::Status;

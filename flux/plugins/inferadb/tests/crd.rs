@@ -360,7 +360,7 @@ fn does_not_evaluate_expensive_rules() {
 fn reports_rules_as_not_evaluated_if_no_thread_starts() {
     let repo = repo(&WIDGET.replace("replicas: 3", "replicas: 1"));
     let kustomize = repo.path().join("kustomize.sh");
-    let script = format!("#!/bin/sh\nulimit -S -v unlimited\nexec '{}' \"$@\"\n", built("KUSTOMIZE_CLI", "kustomize").display());
+    let script = format!("#!/bin/sh\nulimit -S -v unlimited\nexec '{}' \"$@\"\n", built("kustomize").display());
     repo.write("kustomize.sh", &script);
     std::fs::set_permissions(&kustomize, std::fs::Permissions::from_mode(0o755)).unwrap();
     // Less memory than the stack of one thread.

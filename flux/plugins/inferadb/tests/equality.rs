@@ -7,28 +7,14 @@ mod generated;
 mod support;
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use serde_json::{Value, json};
-use support::{Repo, built};
+use support::Repo;
+use support::programs::{ask, built, run};
 
-fn oracle(arguments: &[&str], input: &str) -> String {
-    let mut child = Command::new(built("FLUX_ORACLE_CLI", "flux-oracle"))
-        .args(arguments)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    let input = input.to_owned();
-    let writer = std::thread::spawn(move || stdin.write_all(input.as_bytes()).unwrap());
-    let output = child.wait_with_output().unwrap();
-    writer.join().unwrap();
-    assert!(output.status.success(), "the oracle failed");
-    String::from_utf8(output.stdout).unwrap()
-}
+const ORACLE: &str = "flux-oracle";
 
 #[test]
 fn builds_this_repository_like_flux() {
@@ -36,7 +22,7 @@ fn builds_this_repository_like_flux() {
     let cache = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .args(["build", "--output", "json", "--releases", "never", "--repo", tree])
-        .env("KUSTOMIZE", built("KUSTOMIZE_CLI", "kustomize"))
+        .env("KUSTOMIZE", built("kustomize"))
         .env("FLUX_INFERADB_CACHE", cache.path())
         .output()
         .unwrap();
@@ -44,7 +30,7 @@ fn builds_this_repository_like_flux() {
     let ours: Value = serde_json::from_slice(&output.stdout).unwrap();
     let mut compared = 0;
     let walked: Vec<Value> =
-        oracle(&["walk", "-objects", tree], "").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        run(ORACLE, &["walk", "-objects", tree], "").lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     for cluster in ours["clusters"].as_array().unwrap() {
         for kustomization in cluster["kustomizations"].as_array().unwrap() {
             let name = format!("{}/{}", kustomization["namespace"].as_str().unwrap(), kustomization["name"].as_str().unwrap());
@@ -86,28 +72,24 @@ fn compare_generated(count: usize, is_strict: bool) -> (usize, usize) {
     let ours = repo.build(&[]);
     // The oracle copies the source for each job, so each case gets its own.
     let sources = tempfile::tempdir().unwrap();
-    let jobs: Vec<String> = cases
+    let jobs: Vec<Value> = cases
         .iter()
         .map(|case| {
             let source = sources.path().join(format!("only-{}", case.name));
             copy(&repo.path().join(&case.name), &source.join(&case.name));
             json!({"id": case.name, "source": source, "ignore": generated::IGNORE, "kustomization": case.kustomization,
                 "objects": generated::VARIABLES, "strict": is_strict})
-            .to_string()
         })
         .collect();
     // An oracle uses one core and answers in order.
     let share = jobs.len().div_ceil(std::thread::available_parallelism().map_or(1, usize::from));
-    let answers: Vec<String> = std::thread::scope(|scope| {
-        let asked: Vec<_> =
-            jobs.chunks(share).map(|jobs| scope.spawn(move || oracle(&[], &format!("{}\n", jobs.join("\n"))))).collect();
-        asked.into_iter().map(|answers| answers.join().unwrap()).collect()
+    let answers: Vec<Value> = std::thread::scope(|scope| {
+        let asked: Vec<_> = jobs.chunks(share).map(|jobs| scope.spawn(move || ask(ORACLE, jobs))).collect();
+        asked.into_iter().flat_map(|answers| answers.join().unwrap()).collect()
     });
-    let answers = answers.concat();
     let (mut built, mut failed, mut different) = (0, 0, Vec::new());
     let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
-    for (case, answer) in cases.iter().zip(answers.lines()) {
-        let theirs: Value = serde_json::from_str(answer).unwrap();
+    for (case, theirs) in cases.iter().zip(&answers) {
         assert_eq!(theirs["id"], case.name.as_str());
         let ours = support::kustomization(&ours, "one", &case.name);
         let difference = match (&ours["error"], &theirs["error"]) {
@@ -250,7 +232,7 @@ fn patches_merge_lists_like_flux() {
     let ours = repo.build(&[]);
     let ours = &support::kustomization(&ours, "one", "apps")["objects"];
     let job = json!({"source": repo.path(), "kustomization": support::APPS});
-    let theirs: Value = serde_json::from_str(&oracle(&[], &format!("{job}\n"))).unwrap();
+    let theirs = ask(ORACLE, &[job]).remove(0);
     assert_eq!(difference(ours, &theirs["objects"]), None);
     assert_eq!(ours[2]["spec"]["ports"].as_array().unwrap().len(), 3, "merged by port and protocol");
     assert_eq!(ours[5]["spec"]["values"]["containers"].as_array().unwrap().len(), 1, "replaced");
@@ -260,7 +242,7 @@ fn patches_merge_lists_like_flux() {
 fn merged_lists_are_those_of_kustomize() {
     let checked_in = include_str!("../src/render/merged_lists.json");
     let command = "`.build/bin/flux-oracle merged-lists > flux/plugins/inferadb/src/render/merged_lists.json`";
-    assert!(oracle(&["merged-lists"], "") == checked_in, "the file is out of date: run {command}");
+    assert!(run(ORACLE, &["merged-lists"], "") == checked_in, "the file is out of date: run {command}");
 }
 
 fn copy(from: &Path, to: &Path) {

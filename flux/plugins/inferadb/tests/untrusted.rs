@@ -56,7 +56,7 @@ fn fails_without_a_panic_if_no_thread_can_start() {
     // No system has the memory for such a stack.
     let mut plugin = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"));
     plugin.env("RUST_MIN_STACK", (1_u64 << 60).to_string()).env("FLUX_INFERADB_CACHE", repo.cache());
-    plugin.env("KUSTOMIZE", support::built("KUSTOMIZE_CLI", "kustomize"));
+    plugin.env("KUSTOMIZE", support::built("kustomize"));
     let output = plugin.arg("build").current_dir(repo.path()).output().unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(2) && error.contains("No thread could be started"), "{}: {error}", output.status);
@@ -268,7 +268,7 @@ fn signals_stop_child_processes_and_delete_temporary_files() {
         let mut plugin = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
             .args(["build", "--helm", &helm])
             .current_dir(repo.path())
-            .env("KUSTOMIZE", support::built("KUSTOMIZE_CLI", "kustomize"))
+            .env("KUSTOMIZE", support::built("kustomize"))
             .env("FLUX_INFERADB_CACHE", repo.cache().join("kept"))
             .env("TMPDIR", scratch.path())
             .stdout(Stdio::null())
@@ -323,7 +323,7 @@ fn rejects_other_programs_and_invalid_versions() {
 fn ignores_empty_environment_variables() {
     let repo = repo("", MAP);
     let bin = tempfile::tempdir().unwrap();
-    std::os::unix::fs::symlink(support::built("KUSTOMIZE_CLI", "kustomize"), bin.path().join("kustomize")).unwrap();
+    std::os::unix::fs::symlink(support::built("kustomize"), bin.path().join("kustomize")).unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .args(["build", "--no-cache"])
         .current_dir(repo.path())

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::values::{ComposedValues, SecretValues, compose_values};
 use crate::field_path::PathSegment;
-use crate::flux_oracle;
 use crate::object::Object;
+use crate::test_programs;
 use crate::variables::ConfigStore;
 use crate::yaml;
 
@@ -204,7 +204,7 @@ fn composes_values_like_flux() {
         })
         .collect();
     let requests: Vec<Value> = cases.iter().map(|(release, objects)| json!({"release": release, "objects": objects})).collect();
-    let answers = flux_oracle::ask(&requests);
+    let answers = test_programs::ask("flux-oracle", &requests);
     let (mut equal, mut rejected, mut different) = (0, 0, Vec::new());
     for ((release, objects), theirs) in cases.iter().zip(&answers) {
         let mut config = ConfigStore::default();

@@ -6,7 +6,7 @@ use crate::support::{self, Repo};
 #[test]
 fn the_path_of_kustomize_can_be_relative() {
     let repo = Repo::new(&[("clusters/one/a.yaml", &config_map("a", "{x: y}"))]);
-    std::os::unix::fs::symlink(support::built("KUSTOMIZE_CLI", "kustomize"), repo.path().join("here")).unwrap();
+    std::os::unix::fs::symlink(support::built("kustomize"), repo.path().join("here")).unwrap();
     let ran = repo.run(&["build", "--kustomize", "./here"]);
     assert_eq!((ran.code, ran.err.as_str()), (0, ""));
 }
@@ -14,7 +14,7 @@ fn the_path_of_kustomize_can_be_relative() {
 #[test]
 fn warns_about_old_versions_of_kustomize() {
     let repo = Repo::new(&[("clusters/one/a.yaml", &config_map("a", "{x: y}"))]);
-    let kustomize = support::built("KUSTOMIZE_CLI", "kustomize");
+    let kustomize = support::built("kustomize");
     let script = format!("#!/bin/sh\nif [ \"$1\" = version ]; then echo v5.5.0; else exec {} \"$@\"; fi\n", kustomize.display());
     repo.write("old", &script);
     std::fs::set_permissions(repo.path().join("old"), std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
@@ -40,7 +40,7 @@ fn fails_if_the_output_cannot_be_written() {
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .arg("build")
         .current_dir(repo.path())
-        .env("KUSTOMIZE", support::built("KUSTOMIZE_CLI", "kustomize"))
+        .env("KUSTOMIZE", support::built("kustomize"))
         .env("FLUX_INFERADB_CACHE", repo.cache())
         .stdout(std::fs::OpenOptions::new().write(true).open("/dev/full").unwrap())
         .output()

@@ -8,19 +8,3 @@ mod samples;
 #[path = "../support/mod.rs"]
 mod support;
 mod texts;
-
-use std::io::Write as _;
-use std::path::Path;
-use std::process::{Command, Stdio};
-
-use serde_json::Value;
-
-fn oracle(program: &Path, input: String) -> Vec<Value> {
-    let mut child = Command::new(program).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    let writer = std::thread::spawn(move || stdin.write_all(input.as_bytes()).unwrap());
-    let output = child.wait_with_output().unwrap();
-    writer.join().unwrap();
-    assert!(output.status.success(), "the oracle failed");
-    String::from_utf8(output.stdout).unwrap().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
-}

@@ -6,9 +6,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use crate::oracle;
 use crate::samples::{self, Random};
-use crate::support::Repo;
+use crate::support::{Repo, programs};
 
 /// The number of objects to generate for each version of a definition.
 const GENERATED: usize = 120;
@@ -119,18 +118,18 @@ fn without_reason(message: &str) -> &str {
 
 #[test]
 fn validates_generated_objects_like_an_api_server() {
-    let Some(program) = std::env::var_os("CRD_ORACLE_CLI").map(PathBuf::from) else {
-        println!("skipped: comparison with an API server: CRD_ORACLE_CLI is not set, which `make unit` does");
+    if let Err(reason) = programs::find("crd-oracle") {
+        println!("skipped: comparison with an API server: {reason}");
         return;
-    };
+    }
     let Some(folder) = manifests() else {
         println!("skipped: comparison with an API server: no CustomResourceDefinitions in ../shared/schemas/crd-manifests");
         return;
     };
     let seed = std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap());
     let cases = cases(&folder, seed);
-    let jobs = cases.iter().map(|case| json!({"crd": case.definition, "objects": case.objects}).to_string() + "\n").collect();
-    let answers = oracle(&program, jobs);
+    let jobs: Vec<Value> = cases.iter().map(|case| json!({"crd": case.definition, "objects": case.objects})).collect();
+    let answers = programs::ask("crd-oracle", &jobs);
     let repo = Repo::new(&[]);
     let mut all = String::new();
     let mut theirs: BTreeMap<String, Value> = BTreeMap::new();

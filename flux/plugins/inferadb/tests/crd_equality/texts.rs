@@ -1,13 +1,11 @@
 //! Texts for each format, and for patterns and functions.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-use crate::oracle;
 use crate::samples::Random;
-use crate::support::Repo;
+use crate::support::{Repo, programs};
 
 /// Values by format. `variations` generates more.
 const FORMATS: [(&str, &[&str]); 24] = [
@@ -219,10 +217,10 @@ const VARIATIONS: usize = 12;
 
 #[test]
 fn formats_patterns_and_functions_behave_like_in_an_api_server() {
-    let Some(program) = std::env::var_os("CRD_ORACLE_CLI").map(PathBuf::from) else {
-        println!("skipped: comparison with an API server: CRD_ORACLE_CLI is not set, which `make unit` does");
+    if let Err(reason) = programs::find("crd-oracle") {
+        println!("skipped: comparison with an API server: {reason}");
         return;
-    };
+    }
     let seed = std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap());
     let mut random = Random::new(seed);
     let mut properties = serde_json::Map::new();
@@ -264,7 +262,7 @@ fn formats_patterns_and_functions_behave_like_in_an_api_server() {
         "spec": {"group": "example.com", "scope": "Namespaced", "versions": [version],
                  "names": {"kind": "Widget", "plural": "widgets", "singular": "widget", "listKind": "WidgetList"}},
     });
-    let answers = oracle(&program, json!({"crd": definition, "objects": objects}).to_string() + "\n");
+    let answers = programs::ask("crd-oracle", &[json!({"crd": definition, "objects": objects})]);
     assert_eq!(answers[0]["error"], Value::Null);
     let repo = Repo::new(&[]);
     let kustomization = json!({

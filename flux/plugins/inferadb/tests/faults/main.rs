@@ -55,7 +55,7 @@ fn validate(tree: &Tree, cache: &Path, options: &[String]) -> (i32, Vec<Finding>
         .args(["validate", "--strict", "--output", "json", "--vars", "flux/bootstrap.yaml"])
         .args(options)
         .current_dir(folder.path())
-        .env("KUSTOMIZE", built("KUSTOMIZE_CLI", "kustomize"))
+        .env("KUSTOMIZE", built("kustomize"))
         .env("FLUX_INFERADB_CACHE", cache)
         // A missing folder disables schemas.
         .env("INFERADB_SCHEMA_DIR", schemas().unwrap_or_else(|| folder.path().join("none")))

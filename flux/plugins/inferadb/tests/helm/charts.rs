@@ -43,7 +43,7 @@ fn reports_releases_if_helm_is_missing() {
     let repo = repo("");
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .args(["build", "--kustomize"])
-        .arg(support::built("KUSTOMIZE_CLI", "kustomize"))
+        .arg(support::built("kustomize"))
         .current_dir(repo.path())
         .env("PATH", "")
         .env_remove("HELM")

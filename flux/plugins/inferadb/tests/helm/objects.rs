@@ -163,7 +163,7 @@ fn cilium_equals_the_manifests_in_the_machine_configuration() {
     let own = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .args(["build", "prod-nyc1", "--output", "json", "--repo", tree, "--helm", &helm, "--chart-location", &location])
-        .env("KUSTOMIZE", support::built("KUSTOMIZE_CLI", "kustomize"))
+        .env("KUSTOMIZE", support::built("kustomize"))
         .env("FLUX_INFERADB_CACHE", own.path())
         .output()
         .unwrap();

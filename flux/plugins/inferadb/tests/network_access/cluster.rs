@@ -1,13 +1,12 @@
 //! The clusters in this repository, as the plugin builds them.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::process::Command;
 use std::sync::OnceLock;
 
 use serde_json::Value;
 
-use crate::support::built;
+use crate::support::{built, charts};
 use crate::workloads::{self, Pod};
 use crate::{items, repository, text};
 
@@ -85,15 +84,13 @@ pub(crate) fn values_of<'v>(value: &'v Value, names: &[&str]) -> Vec<&'v Value> 
 pub(crate) fn all() -> &'static [Cluster] {
     static CLUSTERS: OnceLock<Vec<Cluster>> = OnceLock::new();
     CLUSTERS.get_or_init(|| {
-        let charts = std::env::var_os("CHARTS_DIR").map_or_else(|| repository().join(".build/charts"), PathBuf::from);
-        assert!(charts.is_dir(), "{} is missing: run `make .build/charts`", charts.display());
         let cache = tempfile::tempdir().unwrap();
         let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
             .args(["build", "--output", "json", "--vars", "flux/bootstrap.yaml", "--releases", "auto", "--chart-location"])
-            .arg(charts.join("{{.Chart}}-{{.Version}}"))
+            .arg(charts().join("{{.Chart}}-{{.Version}}"))
             .current_dir(repository())
-            .env("KUSTOMIZE", built("KUSTOMIZE_CLI", "kustomize"))
-            .env("HELM", built("HELM_CLI", "helm"))
+            .env("KUSTOMIZE", built("kustomize"))
+            .env("HELM", built("helm"))
             .env("FLUX_INFERADB_CACHE", cache.path())
             .output()
             .unwrap();

@@ -16,16 +16,12 @@ mod table;
 mod workloads;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
 use cluster::Cluster;
+use support::programs::repository;
 use table::Table;
-
-fn repository() -> PathBuf {
-    Path::new(&std::env::var_os("CARGO_MANIFEST_DIR").unwrap()).join("../../..").canonicalize().unwrap()
-}
 
 /// Returns the items of a list, or none if the value is missing.
 fn items(list: &Value) -> impl Iterator<Item = &Value> {

@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::io::{Seek as _, Write as _};
-use std::process::Command;
 
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
-use crate::support::built;
+use crate::support::programs;
 use crate::{items, text};
 
 /// A pod's own node, other workers, and other control-plane nodes.
@@ -96,13 +94,7 @@ fn ask(cluster: &Cluster, policies: &[Value], question: &str, arguments: Value) 
     let objects: Vec<&Value> = cluster.of_kind("Namespace").into_iter().chain(policies).collect();
     let mut request = json!({"objects": objects, "endpoints": endpoints(cluster)});
     request[question] = arguments;
-    let mut input = tempfile::tempfile().unwrap();
-    input.write_all(format!("{request}\n").as_bytes()).unwrap();
-    input.rewind().unwrap();
-
-    let output = Command::new(built("NETWORK_ORACLE_CLI", "network-oracle")).stdin(input).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let response: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let response = programs::ask("network-oracle", &[request]).remove(0);
     assert!(response["error"].is_null(), "{}: {}", cluster.name, response["error"]);
     response
 }

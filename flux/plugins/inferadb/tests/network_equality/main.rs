@@ -10,13 +10,11 @@ mod rng;
 mod support;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write as _;
-use std::process::{Command, Stdio};
 
 use generate::{ADDRESSES, NAMESPACES, SERVICE_ACCOUNT, State};
 use rng::Rng;
 use serde_json::{Value, json};
-use support::{Repo, built};
+use support::{Repo, programs};
 
 const CASES: u64 = 300;
 /// The generated ports, their neighbors, and one that no rule names.
@@ -40,7 +38,7 @@ fn opens_and_closes_what_cilium_does() {
     for (name, states) in &cases {
         requests.extend(states.iter().map(|state| request(state, lines.get(name.as_str()).map_or(&[], Vec::as_slice))));
     }
-    let answers = ask(&requests);
+    let answers = programs::ask("network-oracle", &requests);
     let (mut compared, mut failures) = (0, Vec::new());
     for (index, (name, states)) in cases.iter().enumerate() {
         let endpoints = requests[2 * index]["endpoints"].as_array().unwrap();
@@ -153,16 +151,4 @@ fn changes(before: &Value, after: &Value) -> BTreeSet<Change> {
     let changes =
         changed.map(|(effect, &([from, to, protocol], port))| (effect.into(), from.into(), to.into(), protocol.into(), port));
     changes.collect()
-}
-
-fn ask(requests: &[Value]) -> Vec<Value> {
-    let mut command = Command::new(built("NETWORK_ORACLE_CLI", "network-oracle"));
-    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    let lines: String = requests.iter().map(|request| format!("{request}\n")).collect();
-    let writer = std::thread::spawn(move || stdin.write_all(lines.as_bytes()).unwrap());
-    let output = child.wait_with_output().unwrap();
-    writer.join().unwrap();
-    assert!(output.status.success(), "the oracle failed");
-    String::from_utf8(output.stdout).unwrap().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }

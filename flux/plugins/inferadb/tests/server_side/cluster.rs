@@ -29,7 +29,7 @@ pub(crate) fn all() -> Vec<Cluster> {
     let output = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"))
         .args(["build", "--output", "json", "--vars", "flux/bootstrap.yaml"])
         .current_dir(repository())
-        .env("KUSTOMIZE", built("KUSTOMIZE_CLI", "kustomize"))
+        .env("KUSTOMIZE", built("kustomize"))
         .env("FLUX_INFERADB_CACHE", cache.path())
         .output()
         .unwrap();

@@ -18,17 +18,14 @@ mod server;
 #[path = "../support/mod.rs"]
 mod support;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use definitions::Definitions;
 use dry_run::DryRun;
 use serde_json::Value;
 use server::ApiServer;
-
-fn repository() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").canonicalize().unwrap()
-}
+use support::programs::repository;
 
 /// Returns the preferred version of a component in `versions.yaml`.
 fn preferred(component: &str) -> String {
@@ -44,8 +41,7 @@ fn definitions(test: &str) -> Option<Arc<Definitions>> {
         println!("skipped: {test}: missing {}", manifests.display());
         return None;
     }
-    let charts = std::env::var_os("CHARTS_DIR").map_or_else(|| repository().join(".build/charts"), PathBuf::from);
-    let envoy_gateway = charts.join(format!("gateway-helm-{}/charts/crds/crds/generated", preferred("envoy_gateway")));
+    let envoy_gateway = support::charts().join(format!("gateway-helm-{}/charts/crds/crds/generated", preferred("envoy_gateway")));
     Some(Definitions::installed(&[manifests, envoy_gateway]))
 }
 

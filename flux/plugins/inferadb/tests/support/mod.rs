@@ -2,19 +2,22 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
 #![allow(dead_code, reason = "each test program uses some of it")]
 
+pub(crate) mod programs;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// Returns the path of a program that the Makefile builds.
-pub(crate) fn built(variable: &str, name: &str) -> PathBuf {
-    let own = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../.build/bin").join(name);
-    let path = std::env::var_os(variable).map_or_else(own, PathBuf::from);
-    let path = path.canonicalize().unwrap_or(path);
-    assert!(path.is_file(), "{} is missing: run `make .build/bin/{name}`", path.display());
-    path
+pub(crate) use programs::built;
+use programs::repository;
+
+/// Returns the directory of the charts that the Makefile copies from Go modules.
+pub(crate) fn charts() -> PathBuf {
+    let charts = std::env::var_os("CHARTS_DIR").map_or_else(|| repository().join(".build/charts"), PathBuf::from);
+    assert!(charts.is_dir(), "{} is missing: run `make .build/charts`", charts.display());
+    charts
 }
 
 /// A temporary repository, with its own cache.
@@ -90,7 +93,7 @@ impl Repo {
             .args(arguments)
             .current_dir(folder)
             .stdin(input)
-            .env("KUSTOMIZE", built("KUSTOMIZE_CLI", "kustomize"))
+            .env("KUSTOMIZE", built("kustomize"))
             .env("FLUX_INFERADB_CACHE", self.cache())
             .env("NO_COLOR", "1")
             // Schemas of this machine would change the findings.
@@ -140,13 +143,8 @@ pub(crate) fn object<'v>(kustomization: &'v Value, kind: &str, name: &str) -> &'
 /// Returns the helm that the Makefile builds. Without it, prints that the test is skipped.
 #[allow(clippy::print_stdout, reason = "reports skipped tests")]
 pub(crate) fn helm() -> Option<String> {
-    let own = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../.build/bin/helm");
-    let path = std::env::var_os("HELM_CLI").map_or_else(own, PathBuf::from);
-    if !path.is_file() {
-        println!("skipped: tests with helm: {} is missing: run `make .build/bin/helm`", path.display());
-        return None;
-    }
-    Some(path.canonicalize().unwrap().display().to_string())
+    let path = programs::find("helm").inspect_err(|reason| println!("skipped: tests with helm: {reason}")).ok()?;
+    Some(path.display().to_string())
 }
 
 /// A Kustomization with the path `./apps`.
