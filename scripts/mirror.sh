@@ -27,14 +27,13 @@ if [ -z "$provider" ]; then
   provider=${CARGO_TARGET_DIR:-target}/debug/terraform-provider-inferadb
 fi
 
-version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)
-case $(uname -s) in Darwin) os=darwin ;; *) os=linux ;; esac
-case $(uname -m) in arm64 | aarch64) arch=arm64 ;; *) arch=amd64 ;; esac
+version=$(scripts/version.sh)
+platform=$(scripts/platform.sh)
 
 mkdir -p "$mirror"
 mirror=$(cd "$mirror" && pwd)
 for registry in registry.terraform.io registry.opentofu.org; do
-  package=$mirror/$registry/inferadb/inferadb/$version/${os}_$arch
+  package=$mirror/$registry/inferadb/inferadb/$version/$platform
   binary=$package/terraform-provider-inferadb_v$version
   mkdir -p "$package"
   # Replace the file instead of overwriting it: the old one may be running.

@@ -43,7 +43,7 @@ read_arguments() { # vVERSION DIRECTORY PLATFORM=PROGRAM...
   local number='(0|[1-9][0-9]*)' cargo_version argument platform program actual other
   [[ $tag =~ ^v$number\.$number\.$number(-[0-9A-Za-z.-]+)?$ ]] ||
     fail "'$tag' is not a release tag: use v and three numbers, such as v0.1.0"
-  cargo_version=$(sed -n 's/^version = "\(.*\)"$/\1/p' "$root/Cargo.toml" | head -n 1)
+  cargo_version=$("$root/scripts/version.sh")
   [ "$version" = "$cargo_version" ] || fail "the tag is $tag, but Cargo.toml has version $cargo_version"
   if [ -e "$directory" ] && [ -n "$(ls -A "$directory")" ]; then
     fail "'$directory' is not empty: choose an empty or new directory"

@@ -23,22 +23,21 @@ environment variables:
 TEXT
 }
 
-tag=${TAG:-v$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1)}
+tag=${TAG:-v$(scripts/version.sh)}
 programs=${PROGRAMS:-.build/programs}
 release=${RELEASE:-.build/release}
 # The registries only read repositories with such a name.
 provider_repository=inferadb/terraform-provider-inferadb
 
 build() {
-  local os arch
-  case $(uname -s) in Darwin) os=darwin ;; *) os=linux ;; esac
-  case $(uname -m) in arm64 | aarch64) arch=arm64 ;; *) arch=amd64 ;; esac
+  local directory
+  directory=$programs/$(scripts/platform.sh)
   scripts/need.sh rust
   echo "Building in release mode. The first build takes half an hour, most of it for AWS' SDK."
   [ -z "${RUST_TARGET:-}" ] || rustup target add "$RUST_TARGET"
   cargo build --locked --workspace --release ${RUST_TARGET:+--target "$RUST_TARGET"} --bin terraform-provider-inferadb --bin flux-inferadb
-  mkdir -p "$programs/${os}_$arch"
-  cp "${CARGO_TARGET_DIR:-target}/${RUST_TARGET:-}"/release/{terraform-provider-inferadb,flux-inferadb} "$programs/${os}_$arch"
+  mkdir -p "$directory"
+  cp "${CARGO_TARGET_DIR:-target}/${RUST_TARGET:-}"/release/{terraform-provider-inferadb,flux-inferadb} "$directory"
 }
 
 package() {
