@@ -1,5 +1,7 @@
 //! If Terraform or the provider is killed at any time, the next apply resumes without creating anything twice.
 
+mod upgrade;
+
 use std::time::Duration;
 
 use acceptance_tests::terraform::{Kind, process};
@@ -13,6 +15,11 @@ use crate::world::{Cloud, World};
 
 /// Maximum time until the provider stops after Terraform was killed.
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Whether to kill applies at every request, which takes half an hour per test.
+pub(crate) fn kills_at_every_request() -> bool {
+    std::env::var("KILLS").is_ok_and(|kills| kills == "all")
+}
 
 /// Kills the process at up to ten requests that are evenly spread over the apply, from the first to the last. `which` selects some of
 /// them, so that several tests can share them.

@@ -6,8 +6,8 @@ use tokio::task::{JoinSet, LocalSet};
 
 use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
+use crate::kills::kills_at_every_request;
 use crate::signals::Signal;
-use crate::upgrade_in_place::kills_at_every_request;
 use crate::world::{Cloud, World, was_applied};
 
 fn with_control_plane(world: &World, count: u32) -> Configuration {

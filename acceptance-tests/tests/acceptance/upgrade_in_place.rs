@@ -10,12 +10,11 @@ use sandbox::nodes::{Availability, NodeHost};
 
 use crate::assertions::{self, cluster};
 use crate::configuration::Configuration;
-use crate::signals::Signal;
 use crate::world::World;
 
 const CONTROL_PLANE: &str = "control-plane";
 
-fn configuration(world: &World, talos_version: &str, workers: u32) -> Configuration {
+pub(crate) fn configuration(world: &World, talos_version: &str, workers: u32) -> Configuration {
     Configuration::cluster(world.cidr()).with_cluster(|it| {
         talos_version.clone_into(&mut it.talos_version);
         // Talos v1.12 to v1.14 support this version.
@@ -28,27 +27,27 @@ fn with_max_unavailable(configuration: &Configuration, count: u32) -> String {
     configuration.hcl().replace("name         = \"general\"", &format!("name = \"general\"\n    max_unavailable = {count}"))
 }
 
-async fn create(world: &World, kind: Kind, configuration: &Configuration) -> Workspace {
+pub(crate) async fn create(world: &World, kind: Kind, configuration: &Configuration) -> Workspace {
     let workspace = world.workspace(kind, configuration);
     workspace.apply().await.unwrap().succeeds();
     workspace
 }
 
 /// Returns the instance IDs by node name.
-async fn instances(workspace: &Workspace) -> BTreeMap<String, String> {
+pub(crate) async fn instances(workspace: &Workspace) -> BTreeMap<String, String> {
     let cluster = cluster(workspace).await;
     let nodes = cluster["nodes"].as_object().unwrap();
     nodes.iter().map(|(name, node)| (name.clone(), node["instance_id"].as_str().unwrap().to_owned())).collect()
 }
 
 /// Returns the versions that the nodes run, by node name.
-async fn versions(world: &World, workspace: &Workspace) -> BTreeMap<String, String> {
+pub(crate) async fn versions(world: &World, workspace: &Workspace) -> BTreeMap<String, String> {
     let nodes = world.nodes().unwrap();
     let version = |(name, id): (String, String)| (name, nodes.talos_version(&id).unwrap());
     instances(workspace).await.into_iter().map(version).collect()
 }
 
-fn all(workspace_versions: &BTreeMap<String, String>) -> BTreeSet<&str> {
+pub(crate) fn all(workspace_versions: &BTreeMap<String, String>) -> BTreeSet<&str> {
     workspace_versions.values().map(String::as_str).collect()
 }
 
@@ -65,7 +64,7 @@ fn add_pods(nodes: &NodeHost, instances: &BTreeMap<String, String>, allowed: u32
 
 /// Asserts that etcd always had a quorum and that at most this many workers were unavailable. Returns how many were.
 #[track_caller]
-fn assert_available(history: &[Availability], max_unavailable: usize) -> usize {
+pub(crate) fn assert_available(history: &[Availability], max_unavailable: usize) -> usize {
     let most = |pool: &str| history.iter().map(|moment| moment.unavailable.get(pool).map_or(0, BTreeSet::len)).max().unwrap_or(0);
     assert!(history.iter().all(|moment| moment.quorum), "etcd has lost its quorum: {history:#?}");
     assert_eq!(most(CONTROL_PLANE), 1, "{history:#?}");
@@ -74,17 +73,26 @@ fn assert_available(history: &[Availability], max_unavailable: usize) -> usize {
 }
 
 /// Returns the instances whose installer has succeeded after a request.
-fn installed_after(world: &World, number: u64) -> Vec<String> {
+pub(crate) fn installed_after(world: &World, number: u64) -> Vec<String> {
     let is_install = |call: &Call| Matcher::node("install").matches(call) && call.outcome != Outcome::Failed("1".to_owned());
     world.ledger().calls_after(number).into_iter().filter(is_install).map(|call| call.service).collect()
 }
 
-async fn finish(world: &World, workspace: &Workspace) {
+pub(crate) async fn finish(world: &World, workspace: &Workspace) {
     workspace.plan().await.unwrap().is_empty_plan();
     assert!(assertions::cordoned_nodes(workspace).await.is_empty());
     assertions::one_etcd_cluster(world).await;
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
+}
+
+pub(crate) async fn wait_until_ready(nodes: &NodeHost, instances: &[String]) {
+    let ready = async {
+        while !instances.iter().all(|id| nodes.is_ready(id)) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(30), ready).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -257,99 +265,6 @@ async fn nodes_that_are_down_count_as_unavailable() {
     assert_eq!(unavailable, Some(2));
     assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into());
     finish(&world, &workspace).await;
-}
-
-/// Returns a matcher for each different request, in the order in which they were sent. The unchanged nodes count as one.
-fn different_requests(calls: &[Call], upgraded: &[String]) -> Vec<Matcher> {
-    let mut matchers: Vec<Matcher> = Vec::new();
-    for call in calls {
-        let mut matcher = Matcher { plane: Some(call.plane), action: Some(call.action.clone()), ..Matcher::default() };
-        if upgraded.contains(&call.service) {
-            matcher = matcher.on(&call.service);
-        }
-        for key in ["resource", "path"] {
-            if let Some(value) = call.detail[key].as_str() {
-                matcher = matcher.with(key, value);
-            }
-        }
-        if !matchers.contains(&matcher) {
-            matchers.push(matcher);
-        }
-    }
-    matchers
-}
-
-/// Kills the provider or Terraform at the selected requests of an upgrade of two nodes, and each time resumes the upgrade.
-async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize) -> bool) {
-    let world = World::start().await;
-    let nodes = world.nodes().unwrap();
-    let workspace = create(&world, kind, &configuration(&world, "v1.14.1", 1)).await;
-    let instances = instances(&workspace).await;
-    let upgraded = [instances["control-plane-1"].clone(), instances["general-0"].clone()];
-    // Back to the old version, without Terraform.
-    let prepare = async || {
-        for id in &upgraded {
-            nodes.reinstall(id, "v1.13.9");
-        }
-        wait_until_ready(nodes, &upgraded).await;
-        workspace.plan().await.unwrap().has_changes();
-        world.ledger().newest()
-    };
-    let before = prepare().await;
-    workspace.apply_plan().await.unwrap().succeeds();
-    let requests = different_requests(&world.ledger().calls_after(before), &upgraded);
-    eprintln!("{} different requests", requests.len());
-
-    for (_, request) in requests.into_iter().enumerate().filter(|(index, _)| which(*index)) {
-        let place = format!("{signal:?} at {request:?}");
-        eprintln!("{place}");
-        prepare().await;
-        nodes.take_availability();
-        // Requests that only some runs send are no failure.
-        let killed = world.kill_planned_apply_at(&workspace, signal, request).await.is_some();
-        let is_done = |id: &&String| nodes.talos_version(id).as_deref() == Some("v1.14.1");
-        let done: BTreeSet<&String> = upgraded.iter().filter(is_done).collect();
-        let resumed = world.ledger().newest();
-        let second = workspace.apply().await.unwrap();
-        assert_eq!(second.code, Some(0), "{place}: {}", second.report());
-        let again = installed_after(&world, resumed);
-        assert!(again.iter().all(|id| !done.contains(id)), "{place}: a node with the new version was installed again");
-        assert!(killed || again.is_empty(), "{place}");
-        assert_eq!(all(&versions(&world, &workspace).await), ["v1.14.1"].into(), "{place}");
-        assert_available(&nodes.take_availability(), 1);
-        assert!(assertions::cordoned_nodes(&workspace).await.is_empty(), "{place}");
-        workspace.plan().await.unwrap().is_empty_plan();
-    }
-    finish(&world, &workspace).await;
-}
-
-async fn wait_until_ready(nodes: &NodeHost, instances: &[String]) {
-    let ready = async {
-        while !instances.iter().all(|id| nodes.is_ready(id)) {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), ready).await.unwrap();
-}
-
-/// Whether to kill applies at every request, which takes half an hour per test.
-pub(crate) fn kills_at_every_request() -> bool {
-    std::env::var("KILLS").is_ok_and(|kills| kills == "all")
-}
-
-/// The two tests below share the requests. Without `KILLS=all`, they kill the apply at every eighth one.
-fn selects(index: usize, remainder: usize) -> bool {
-    index % if kills_at_every_request() { 2 } else { 8 } == remainder
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_the_provider_was_killed_at_any_request() {
-    resumes_after_kills(Kind::Terraform, Signal::KillProvider, |index| selects(index, 0)).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_terraform_was_killed_at_any_request() {
-    resumes_after_kills(Kind::OpenTofu, Signal::KillTerraform, |index| selects(index, 1)).await;
 }
 
 /// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would have no API server.
