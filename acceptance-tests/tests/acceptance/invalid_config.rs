@@ -1,5 +1,7 @@
 //! Plans refuse invalid configurations with an error for the attribute, and change nothing.
 
+mod accounts;
+
 use std::sync::{OnceLock, mpsc};
 
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -296,28 +298,6 @@ async fn refuses_tags_that_differ_only_in_case() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn lists_the_sources_of_missing_credentials() {
-    let world = shared();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
-    workspace.unset("AWS_ACCESS_KEY_ID");
-    workspace.unset("AWS_SECRET_ACCESS_KEY");
-    workspace.plan().await.unwrap().fails().says(&["credentials", "AWS_ACCESS_KEY_ID", "profile"]);
-    world.assert_unchanged_since(0);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_accounts_that_are_not_allowed() {
-    assert_refused(
-        |world| {
-            Configuration::region(world.cidr())
-                .with(|it| "allowed_account_ids = [\"999999999999\"]".clone_into(&mut it.provider_extra))
-        },
-        &["allowed_account_ids", "123456789012", "999999999999"],
-    )
-    .await;
-}
-
 /// Creates a region.
 async fn create_region() -> (World, Workspace, Configuration) {
     let world = World::start().await;
@@ -337,26 +317,6 @@ async fn refuses_networks_that_overlap_another_region() {
     });
     let workspace = world.workspace(Kind::Terraform, &second);
     workspace.plan().await.unwrap().fails().says(&["cidr_block", &world.cidr(), "nyc1"]);
-    world.assert_unchanged_since(number);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_change_resources_of_another_account() {
-    let (world, mut workspace, _) = create_region().await;
-    let number = world.ledger().newest();
-    for (name, value) in world.aws().env_of(1) {
-        workspace.set(&name, value);
-    }
-    workspace.plan().await.unwrap().fails().says(&["123456789012", "210987654321"]);
-    world.assert_unchanged_since(number);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_change_resources_of_another_environment() {
-    let (world, workspace, configuration) = create_region().await;
-    let number = world.ledger().newest();
-    workspace.write("main.tf", &configuration.with(|it| "staging".clone_into(&mut it.environment)).hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["environment", "test", "staging"]);
     world.assert_unchanged_since(number);
 }
 
@@ -395,57 +355,6 @@ async fn warns_about_missing_dns_zones() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_account_ids() {
-    assert_refused(
-        |world| {
-            Configuration::region(world.cidr()).with(|it| "allowed_account_ids = [\"abc\"]".clone_into(&mut it.provider_extra))
-        },
-        &["allowed_account_ids", "`abc`", "12 digits of an AWS account"],
-    )
-    .await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_role_arns() {
-    assert_refused(
-        |world| {
-            Configuration::region(world.cidr()).with(|it| {
-                "aws {\n assume_role {\n role_arn = \"foo\"\n }\n }".clone_into(&mut it.provider_extra);
-            })
-        },
-        &["role_arn", "`foo`", "arn:aws:iam::"],
-    )
-    .await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_endpoints() {
-    let world = shared();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
-    workspace.set("AWS_ENDPOINT_URL", "foo");
-    workspace.plan().await.unwrap().fails().says(&["AWS_ENDPOINT_URL", "`foo` is not a URL", "in the environment"]);
-    world.assert_unchanged_since(0);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn explains_missing_credentials_without_rust_types() {
-    let world = shared();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
-    for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE"] {
-        workspace.unset(name);
-    }
-    workspace.set("AWS_EC2_METADATA_DISABLED", "true");
-    for name in ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"] {
-        workspace.set(name, "/nonexistent");
-    }
-    let plan = workspace.plan().await.unwrap().fails().says(&["No credentials", "AWS_ACCESS_KEY_ID"]);
-    for text in ["CredentialsNotLoaded", "ProviderAttempt", "was not enabled", "next apply"] {
-        assert!(!plan.report().contains(text), "the message contains `{text}`: {}", plan.report());
-    }
-    world.assert_unchanged_since(0);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn refuses_two_clusters_with_the_same_name() {
     let world = shared();
     let hcl = Configuration::cluster(world.cidr()).hcl();
@@ -453,21 +362,5 @@ async fn refuses_two_clusters_with_the_same_name() {
     let second = &hcl[hcl.find("resource \"inferadb_cluster\"").unwrap()..];
     workspace.write("second.tf", &second.replacen("\"demo\"", "\"second\"", 1)).unwrap();
     workspace.plan().await.unwrap().fails().says(&["name", "Two `inferadb_cluster` resources have the ID"]);
-    world.assert_unchanged_since(0);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_regions_of_another_environment() {
-    let world = shared();
-    let configuration = Configuration::region(world.cidr());
-    let workspace = world.workspace(Kind::Terraform, &configuration);
-    let backup =
-        "resource \"inferadb_fdb_backup\" \"b\" {\n name = \"inferadb-b\"\n region_id = \"other/aws/us-east-1/nyc1\"\n}\n";
-    workspace.write("backup.tf", backup).unwrap();
-    let plan = workspace.plan().await.unwrap().fails().says(&["`region_id` refers to environment `other`", "alias"]);
-    assert!(!plan.report().contains("It was created in"), "{}", plan.report());
-    let import = workspace.run(&["import", "-no-color", "inferadb_region.nyc1", "other/nyc1"]).await.unwrap();
-    let output = import.stderr.split_whitespace().collect::<Vec<_>>().join(" ").replace("│ ", "");
-    assert!(output.contains("The import ID refers to environment `other`"), "{output}");
     world.assert_unchanged_since(0);
 }

@@ -6,7 +6,7 @@
 //! | `plan` | plans, and checks of several attributes or in the cloud |
 //! | `create`, `update`, `delete`, `read`, `import` | the operations |
 //! | `data_source` | the data source of the same name |
-//! | `state` | conversions between the model and the cloud |
+//! | `spec`, `state` | conversions from the model to the cloud, and back |
 
 mod create;
 mod data_source;
@@ -15,6 +15,7 @@ mod import;
 mod model;
 mod plan;
 mod read;
+mod spec;
 mod state;
 mod update;
 mod validators;

@@ -6,7 +6,8 @@ use tf_provider::{ApplyContext, Diagnostics};
 use super::RegionResource;
 use super::create::{check_dns_zone, mark_finished};
 use super::model::RegionModel;
-use super::state::{applied, region_id, spec};
+use super::spec::spec;
+use super::state::{applied, region_id};
 use crate::diagnostics;
 use crate::ownership::{self, READY};
 

@@ -8,6 +8,7 @@ mod node;
 mod resources;
 mod snapshot;
 mod static_pods;
+mod status;
 mod tokens;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,9 +22,10 @@ pub(crate) use availability::Recorder;
 pub(crate) use controllers::provider_id;
 pub(crate) use etcd::{EtcdCluster, Member, MemberError};
 pub(crate) use events::service_health;
-pub(crate) use node::{Api, EtcdData, Health, Node, Recovery, Service, Stage, System, uuid};
+pub(crate) use node::{Api, EtcdData, Node, Recovery, System, uuid};
 pub(crate) use resources::Resources;
 pub(crate) use snapshot::Snapshot;
+pub(crate) use status::{Health, Service, Stage};
 
 use super::versions;
 use crate::kube_api::KubeCluster;

@@ -12,7 +12,8 @@ use crate::ownership::{self, AdoptionOutcome, Decision};
 use crate::provider_data::{Connection, ProviderData};
 use crate::region::delete::{list_finished, members};
 use crate::region::model::RegionModel;
-use crate::region::state::{existing_network, mismatch, region_id, topology};
+use crate::region::spec::{existing_network, topology};
+use crate::region::state::{mismatch, region_id};
 
 /// Number of zones by default.
 const DEFAULT_ZONES: usize = 3;

@@ -8,7 +8,7 @@ use tf_provider::{Diagnostic, Diagnostics, Value, path};
 use crate::capabilities;
 use crate::firewall::{self, ANYWHERE, ExcessRules};
 use crate::region::model::RegionModel;
-use crate::region::state::{existing_network, public_ingress, topology};
+use crate::region::spec::{existing_network, public_ingress, topology};
 use crate::values::strings;
 
 /// Number of ports of the ingress load balancer.

@@ -7,7 +7,7 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 use crate::ownership::READY;
 use crate::provider_data::{Connection, ProviderData};
 use crate::region::model::RegionModel;
-use crate::region::state::{public_ingress, topology};
+use crate::region::spec::{public_ingress, topology};
 
 /// Prefix of the smallest network.
 const SMALLEST: u8 = 23;

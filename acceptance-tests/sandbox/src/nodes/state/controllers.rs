@@ -7,8 +7,9 @@ mod kubernetes;
 use std::fmt::Write;
 
 use super::State;
-use super::node::{Health, Node};
+use super::node::Node;
 use super::resources::{Output, Spec};
+use super::status::Health;
 
 /// Returns all resources of a node.
 pub(super) fn resources(state: &State, node: &Node) -> Vec<Output> {

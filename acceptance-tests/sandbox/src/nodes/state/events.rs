@@ -7,7 +7,8 @@ use proto::talos::machine::machine_status_event::machine_status::UnmetCondition;
 use proto::talos::machine::service_state_event::Action;
 use proto::talos::machine::{Event, MachineStatusEvent, ServiceHealth, ServiceStateEvent};
 
-use super::node::{Health, Node, Service};
+use super::node::Node;
+use super::status::{Health, Service};
 
 /// Returns an ID in Talos' format: 20 digits of base 32.
 fn random_id() -> String {

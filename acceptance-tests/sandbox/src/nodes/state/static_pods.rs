@@ -1,6 +1,7 @@
 //! The static pods that the kubelet of a control-plane node runs.
 
-use super::node::{Node, Service};
+use super::node::Node;
+use super::status::Service;
 use super::tokens::TokenSettings;
 use crate::kube_api::{PodVersions, StaticPod};
 use crate::nodes::config::MachineConfig;

@@ -5,8 +5,8 @@ use serde_json::json;
 use super::Outputs;
 use crate::nodes::config::MachineConfig;
 use crate::nodes::state::State;
-use crate::nodes::state::node::{Node, Service};
 use crate::nodes::state::resources::Spec;
+use crate::nodes::state::{Node, Service};
 
 impl Outputs {
     pub(super) fn cluster(&mut self, state: &State, node: &Node) {

@@ -1,0 +1,113 @@
+//! Converts the model to the region that the `clouds` crate creates.
+
+use std::collections::BTreeMap;
+
+use clouds::{DnsSpec, ExistingNetwork, Failover, HealthCheckSpec, NetworkSpec, RegionSpec, Topology};
+use ipnet::Ipv4Net;
+use tf_provider::{Diagnostic, Value, path};
+
+use super::model::{Dns, RegionModel};
+use crate::cidr;
+use crate::ids::RegionId;
+use crate::values::{string_map, strings, unknown_at_apply};
+
+/// Returns the planned region as the `clouds` crate expects it.
+pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diagnostic> {
+    let network = if plan.network.is_null() {
+        let cidr_block = plan.cidr_block.as_str().ok_or_else(|| unknown_at_apply("cidr_block"))?;
+        NetworkSpec::New(parse_cidr(cidr_block, "cidr_block")?)
+    } else {
+        NetworkSpec::Existing(existing_network(plan).ok_or_else(|| unknown_at_apply("network"))?)
+    };
+    Ok(RegionSpec {
+        scope: id.scope(),
+        network,
+        topology: topology(plan).ok_or_else(|| unknown_at_apply("topology"))?,
+        single_nat_gateway: plan.single_nat_gateway.known() == Some(&true),
+        public_ingress: public_ingress(plan).ok_or_else(|| unknown_at_apply("public_ingress"))?,
+        zones: strings(&plan.zones).ok_or_else(|| unknown_at_apply("zones"))?,
+        ingress_allowed_cidrs: allowed_cidrs(plan)?,
+        ingress_proxy_protocol: plan.ingress_proxy_protocol.known() == Some(&true),
+        dns: dns_spec(&plan.dns)?,
+        ports: ports(plan)?,
+        tags: string_map(&plan.tags_all).ok_or_else(|| unknown_at_apply("tags_all"))?,
+    })
+}
+
+/// Returns the topology, or `None` if it is unknown. Old states have none, because all regions were public.
+pub(super) fn topology(model: &RegionModel) -> Option<Topology> {
+    if model.topology.is_null() { Some(Topology::Public) } else { Topology::from_name(model.topology.as_str()?) }
+}
+
+/// Returns whether the ingress load balancer has a public address, or `None` if that is unknown.
+pub(super) fn public_ingress(model: &RegionModel) -> Option<bool> {
+    if model.public_ingress.is_null() {
+        return topology(model).map(|topology| topology == Topology::Public);
+    }
+    model.public_ingress.known().copied()
+}
+
+/// Returns the configured existing network, or `None` if there is none or a part of it is unknown.
+pub(super) fn existing_network(plan: &RegionModel) -> Option<ExistingNetwork> {
+    let network = plan.network.known()?;
+    Some(ExistingNetwork {
+        id: network.id.as_str()?.to_owned(),
+        subnet_ids: string_map(&network.subnet_ids)?,
+        public_subnet_ids: string_map(&network.public_subnet_ids)?,
+    })
+}
+
+fn parse_cidr(text: &str, attribute: &str) -> Result<Ipv4Net, Diagnostic> {
+    cidr::parse(text).map_err(|problem| Diagnostic::error(format!("Invalid `{attribute}`")).detail(problem).at(path!(attribute)))
+}
+
+fn allowed_cidrs(plan: &RegionModel) -> Result<Vec<Ipv4Net>, Diagnostic> {
+    let attribute = "ingress_allowed_cidrs";
+    let cidrs = strings(&plan.ingress_allowed_cidrs).ok_or_else(|| unknown_at_apply(attribute))?;
+    cidrs.iter().map(|text| parse_cidr(text, attribute)).collect()
+}
+
+/// Returns the host's ports by port of the ingress load balancer.
+fn ports(plan: &RegionModel) -> Result<BTreeMap<u16, u16>, Diagnostic> {
+    if plan.ports.is_null() {
+        return Ok(BTreeMap::new());
+    }
+    let ports = plan.ports.known().ok_or_else(|| unknown_at_apply("ports"))?;
+    let parse = |port: &String, host_port: &Value<i64>| Some((port.parse().ok()?, u16::try_from(*host_port.known()?).ok()?));
+    ports.iter().map(|(port, host_port)| parse(port, host_port).ok_or_else(|| unknown_at_apply("ports"))).collect()
+}
+
+fn dns_spec(block: &Value<Dns>) -> Result<Option<DnsSpec>, Diagnostic> {
+    let unknown = || unknown_at_apply("dns");
+    let dns = match block {
+        Value::Null => return Ok(None),
+        Value::Unknown(_) => return Err(unknown()),
+        Value::Known(dns) => dns,
+    };
+    let health_check = match &dns.health_check {
+        Value::Null => None,
+        Value::Unknown(_) => return Err(unknown()),
+        Value::Known(check) => Some(HealthCheckSpec {
+            path: check.path.as_str().ok_or_else(unknown)?.to_owned(),
+            failure_threshold: small(&check.failure_threshold).ok_or_else(unknown)?,
+            request_interval: small(&check.request_interval).ok_or_else(unknown)?,
+        }),
+    };
+    if dns.zone.is_unknown() || dns.record.is_unknown() || dns.failover.is_unknown() {
+        return Err(unknown());
+    }
+    Ok(Some(DnsSpec {
+        zone: dns.zone.as_str().unwrap_or_default().to_owned(),
+        record: dns.record.as_str().unwrap_or_default().to_owned(),
+        failover: dns.failover.as_str().and_then(failover),
+        health_check,
+    }))
+}
+
+fn small(value: &Value<i64>) -> Option<u8> {
+    value.known().and_then(|value| u8::try_from(*value).ok())
+}
+
+fn failover(text: &str) -> Option<Failover> {
+    [Failover::Primary, Failover::Secondary].into_iter().find(|role| role.as_str() == text)
+}
