@@ -66,7 +66,7 @@ ON_DEMAND := --test server_side --test network_access --test network_equality --
 GO_COMPILER_FLAGS := -dwarf=false -l
 CGO_ENABLED := 0
 # Prints output only if the build fails.
-GO_BUILD = GOGC=400 CGO_ENABLED=$(CGO_ENABLED) CGO_CFLAGS=-O0 $(CURDIR)/scripts/quietly.sh go build -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w'
+GO_BUILD = GOGC=off GOMEMLIMIT=3GiB CGO_ENABLED=$(CGO_ENABLED) CGO_CFLAGS=-O0 $(CURDIR)/scripts/quietly.sh go build -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w'
 
 export TALOS_MACHINERY    := $(CURDIR)/$(BUILD)/machinery
 export KUSTOMIZE_CLI      := $(CURDIR)/$(KUSTOMIZE)
@@ -154,7 +154,7 @@ test-kubernetes: $(ETCD) $(KUBE_APISERVER) ## Run the drain tests against a real
 acceptance: tools ## Run the acceptance tests with Terraform and OpenTofu (TEST=name selects some)
 	$(CARGO_BUILD) --bins
 	@echo "Tests under \`kills\` stop Terraform or the provider at every call and take minutes each."
-	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=6 $(TEST)
+	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=8 $(TEST)
 
 flux: $(KUSTOMIZE) $(CHARTS) ## Build and validate all clusters in flux/
 	@scripts/need.sh rust

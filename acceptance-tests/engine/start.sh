@@ -12,7 +12,7 @@ if [ "$(id -u)" != 0 ] || ! command -v dockerd >/dev/null || ! command -v runc >
 fi
 
 mkdir -p "$folder/world"
-TALOS_WORLD=$folder/world setsid dockerd --host "unix://$folder/docker.sock" --data-root "$folder/data" --exec-root "$folder/exec" \
+GOGC=400 TALOS_WORLD=$folder/world setsid dockerd --host "unix://$folder/docker.sock" --data-root "$folder/data" --exec-root "$folder/exec" \
     --pidfile "$folder/dockerd.pid" --bridge none --add-runtime "tests=$here/runtime" --default-runtime tests \
     >"$folder/dockerd.log" 2>&1 </dev/null &
 

@@ -15,6 +15,7 @@ import threading
 
 os.environ["MOTO_EC2_ENABLE_INSTANCE_TYPE_VALIDATION"] = "true"
 os.environ["MOTO_S3_ALLOW_CROSSACCOUNT_ACCESS"] = "false"
+os.environ["MOTO_DISABLE_GLOBAL_CORS"] = "true"
 # The sandbox has its own images.
 os.environ["MOTO_EC2_LOAD_DEFAULT_AMIS"] = "false"
 # The sandbox selects the account of each call.
@@ -104,6 +105,7 @@ class Parent(socketserver.ForkingMixIn, socketserver.TCPServer):
 
 
 logging.getLogger("werkzeug").setLevel(logging.ERROR)
+MotoRequestHandler.log_request = lambda *_: None
 MotoRequestHandler.protocol_version = "HTTP/1.1"
 with Parent(("127.0.0.1", 0), Moto) as parent:
     parent.application = load()

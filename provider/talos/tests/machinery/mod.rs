@@ -22,6 +22,8 @@ pub(crate) struct Machinery {
 impl Machinery {
     fn start(program: &Path) -> Self {
         let mut child = Command::new(program)
+            // Fewer garbage collections save a third of its time.
+            .env("GOGC", "800")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
