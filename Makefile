@@ -66,7 +66,7 @@ ON_DEMAND := --test server_side --test network_access --test network_equality --
 GO_COMPILER_FLAGS := -dwarf=false -l
 CGO_ENABLED := 0
 # Prints output only if the build fails.
-GO_BUILD = GOGC=off GOMEMLIMIT=3GiB CGO_ENABLED=$(CGO_ENABLED) CGO_CFLAGS=-O0 $(CURDIR)/scripts/quietly.sh go build -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w'
+GO_BUILD = GOGC=400 CGO_ENABLED=$(CGO_ENABLED) CGO_CFLAGS=-O0 $(CURDIR)/scripts/quietly.sh go build -trimpath -gcflags 'all=$(GO_COMPILER_FLAGS)' -ldflags '-s -w'
 
 export TALOS_MACHINERY    := $(CURDIR)/$(BUILD)/machinery
 export KUSTOMIZE_CLI      := $(CURDIR)/$(KUSTOMIZE)
