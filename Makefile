@@ -154,7 +154,7 @@ test-kubernetes: $(ETCD) $(KUBE_APISERVER) ## Run the drain tests against a real
 acceptance: tools ## Run the acceptance tests with Terraform and OpenTofu (TEST=name selects some)
 	$(CARGO_BUILD) --bins
 	@echo "Tests under \`kills\` stop Terraform or the provider at every call and take minutes each."
-	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=8 $(TEST)
+	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=6 $(TEST)
 
 flux: $(KUSTOMIZE) $(CHARTS) ## Build and validate all clusters in flux/
 	@scripts/need.sh rust
