@@ -1,4 +1,4 @@
-//! Generates the tables in `docs/cost-estimation.md` from the environments and `terraform/prices.yaml`. `make costs` writes them.
+//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and `terraform/prices.yaml`. `make costs` writes them.
 
 use std::fmt::Write as _;
 
@@ -6,7 +6,7 @@ use acceptance_tests::terraform::tool::repository;
 use serde_json::Value as Json;
 
 use crate::environment_parity::evaluate;
-use crate::tree::read;
+use crate::tree::{directories, read};
 
 const PAGE: &str = "docs/cost-estimation.md";
 const HOURS_PER_MONTH: f64 = 730.0;
@@ -64,6 +64,22 @@ fn spot_size(pool: &Json, limit: &str) -> f64 {
     if pool["spot"].is_null() { 0.0 } else { (size(pool, limit) - base).max(0.0) }
 }
 
+/// Returns the GiB of the volumes that the GitOps tree creates in a region.
+fn volumes(environment: &str) -> f64 {
+    let yaml = |path: String| serde_saphyr::from_str::<Json>(&read(&path)).unwrap();
+    let parse = |value: &Json| value.as_str().unwrap().trim_end_matches("Gi").parse::<f64>().unwrap();
+    let clusters = directories("flux/clusters").into_iter();
+    let mut settings = clusters.map(|cluster| yaml(format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"].take());
+    let settings = settings.find(|settings| settings["ENVIRONMENT"] == environment).unwrap();
+    // Each node has a storage process and a log process.
+    let database = 2.0 * parse(&settings["FDB_NODES"]) * parse(&settings["FDB_VOLUME_SIZE"]);
+
+    let release = yaml(format!("flux/infrastructure/{environment}/controllers/prometheus.yaml"));
+    let prometheus = &release["spec"]["values"]["prometheus"]["prometheusSpec"];
+    let size = parse(&prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"]);
+    database + size * prometheus["replicas"].as_f64().unwrap_or(1.0)
+}
+
 async fn estimate(environment: &str, prices: &Json) -> Estimate {
     let values: Json = serde_json::from_str(&evaluate(environment, &[VALUES.to_owned()]).await[0]).unwrap();
     let (regions, usage) = (number(&values["regions"]), &prices["usage"][environment]);
@@ -100,6 +116,7 @@ async fn estimate(environment: &str, prices: &Json) -> Estimate {
     let replicas = if values["backup"]["replicate"] == true { backups } else { 0.0 };
     for (name, unit, price, per_region) in [
         ("GiB of disk, `gp3`", "month", "disk_gib", disks),
+        ("GiB of volumes, `gp3`", "month", "disk_gib", volumes(environment)),
         ("load balancer", "hour", "load_balancer", 2.0),
         ("NAT gateway", "hour", "nat_gateway", nat_gateways),
         ("public IPv4 address", "hour", "public_address", nat_gateways + public_load_balancers * ZONES),

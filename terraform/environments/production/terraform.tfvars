@@ -55,7 +55,7 @@ observability_retention_days = { logs = 30, traces = 7, metrics = 365 }
 tailscale = { auth_key_parameter = "/inferadb/production/tailscale" }
 
 costs = {
-  monthly_limit = 9000
+  monthly_limit = 9300
   emails        = ["platform-team@inferadb.com"]
   urgent_emails = ["oncall@inferadb.com"]
 }
