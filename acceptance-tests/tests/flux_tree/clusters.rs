@@ -43,15 +43,16 @@ fn cluster_directories_differ_only_in_settings_and_sync() {
     }
 }
 
-/// The Kustomization `controllers` waits up to 15 minutes for its objects.
+/// The Kustomization `controllers` waits up to 15 minutes for its objects, and each dependency delays a commit by one retry.
 #[test]
-fn a_fix_cancels_the_health_checks_of_the_broken_revision() {
+fn commits_wait_neither_for_old_health_checks_nor_for_slow_retries() {
     for cluster in clusters() {
         let instance = yaml(&format!("flux/clusters/{cluster}/flux-system/flux-instance.yaml"));
         let patches = instance["spec"]["kustomize"]["patches"].as_array().unwrap();
         let patch = patches.iter().find(|patch| patch["target"]["name"] == "kustomize-controller").unwrap();
         let operations: Json = serde_saphyr::from_str(patch["patch"].as_str().unwrap()).unwrap();
         assert_eq!(operations[0]["value"], "--feature-gates=CancelHealthCheckOnNewRevision=true", "{cluster}");
+        assert_eq!(operations[1]["value"], "--requeue-dependency=5s", "{cluster}");
     }
 }
 

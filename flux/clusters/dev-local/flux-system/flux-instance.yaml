@@ -34,11 +34,15 @@ spec:
       - target:
           kind: Deployment
           name: kustomize-controller
-        # Otherwise, a fix waits until the health checks of the broken revision time out.
+        # Without the feature gate, a fix waits until the health checks of the broken revision time out.
+        # A commit waits for one retry at each of the four dependencies of `apps`. The size `small` retries every 10 seconds.
         patch: |
           - op: add
             path: /spec/template/spec/containers/0/args/-
             value: --feature-gates=CancelHealthCheckOnNewRevision=true
+          - op: add
+            path: /spec/template/spec/containers/0/args/-
+            value: --requeue-dependency=5s
       - target:
           kind: Deployment
           name: helm-controller
