@@ -90,11 +90,11 @@ func (c *cluster) testConvergence(*source) {
 
 // testSecondReconciliation finds fields that Flux and another controller both set. One manual change shows that changes are noticed.
 func (c *cluster) testSecondReconciliation(*source) {
+	before := len(read(c.log("kustomize-controller")))
 	drift := object{"metadata": object{"labels": object{"pod-security.kubernetes.io/enforce-version": nil, "pod-security.kubernetes.io/warn": nil}}}
 	if err := c.patch(c.get("Namespace", "", "inferadb"), drift); err != nil {
 		c.t.Fatal(err)
 	}
-	before := len(read(c.log("kustomize-controller")))
 	for _, kustomization := range c.list(kustomizationKind) {
 		// One at a time: while a Kustomization is reconciled, those that depend on it are not ready.
 		request := c.requestReconciliation(kustomization)
