@@ -118,8 +118,8 @@ fn without_reason(message: &str) -> &str {
 
 #[test]
 fn validates_generated_objects_like_an_api_server() {
-    if let Err(reason) = programs::find("crd-oracle") {
-        println!("skipped: comparison with an API server: {reason}");
+    if std::env::var_os("CRD_ORACLE_CLI").is_none() {
+        println!("skipped: comparison with an API server: CRD_ORACLE_CLI is not set, which `make unit` does");
         return;
     }
     let Some(folder) = manifests() else {

@@ -217,8 +217,8 @@ const VARIATIONS: usize = 12;
 
 #[test]
 fn formats_patterns_and_functions_behave_like_in_an_api_server() {
-    if let Err(reason) = programs::find("crd-oracle") {
-        println!("skipped: comparison with an API server: {reason}");
+    if std::env::var_os("CRD_ORACLE_CLI").is_none() {
+        println!("skipped: comparison with an API server: CRD_ORACLE_CLI is not set, which `make unit` does");
         return;
     }
     let seed = std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap());

@@ -15,7 +15,10 @@ pub(crate) fn repository() -> PathBuf {
 pub(crate) fn find(name: &str) -> Result<PathBuf, String> {
     let variable = format!("{}_CLI", name.to_uppercase().replace('-', "_"));
     let path = std::env::var_os(variable).map_or_else(|| repository().join(".build/bin").join(name), PathBuf::from);
-    path.canonicalize().map_err(|_| format!("{} is missing: run `make .build/bin/{name}`", path.display()))
+    path.canonicalize()
+        .ok()
+        .filter(|path| path.is_file())
+        .ok_or_else(|| format!("{} is missing: run `make .build/bin/{name}`", path.display()))
 }
 
 /// Like [`find`], but fails the test if the program is missing.
