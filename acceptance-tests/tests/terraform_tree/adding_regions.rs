@@ -1,8 +1,7 @@
 //! Follows the steps in `docs/adding-regions.md`.
 
-use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
@@ -14,7 +13,7 @@ use crate::account::tree_in_account;
 use crate::environments::settings_on_aws;
 use crate::page::{commands, fenced_blocks, table, without_backticks};
 use crate::regions;
-use crate::tree::{copy, directories, files, read};
+use crate::tree::{cluster_settings, copy, directories, files, read};
 
 const STAGING: &str = "environments/staging";
 
@@ -23,13 +22,6 @@ fn plugin() -> PathBuf {
     let this = std::env::current_exe().unwrap();
     let plugin = this.ancestors().skip(1).take(2).map(|directory| directory.join("flux-inferadb")).find(|path| path.is_file());
     plugin.unwrap_or_else(|| panic!("no flux-inferadb beside {}: run `cargo build --workspace --bins`", this.display()))
-}
-
-/// Reads the data of a `cluster-settings.yaml`.
-fn cluster_settings(file: &Path) -> BTreeMap<String, String> {
-    let text = fs::read_to_string(file).unwrap();
-    let config_map: serde_json::Value = serde_saphyr::from_str(&text).unwrap();
-    serde_json::from_value(config_map["data"].clone()).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,7 +6,7 @@ use acceptance_tests::terraform::tool::repository;
 use serde_json::Value as Json;
 
 use crate::environment_parity::evaluate;
-use crate::tree::{directories, read};
+use crate::tree::{cluster_settings, directories, read, read_yaml};
 
 const PAGE: &str = "docs/cost-estimation.md";
 const HOURS_PER_MONTH: f64 = 730.0;
@@ -66,17 +66,17 @@ fn spot_size(pool: &Json, limit: &str) -> f64 {
 
 /// Returns the GiB of the volumes that the GitOps tree creates in a region.
 fn volumes(environment: &str) -> f64 {
-    let yaml = |path: String| serde_saphyr::from_str::<Json>(&read(&path)).unwrap();
-    let parse = |value: &Json| value.as_str().unwrap().trim_end_matches("Gi").parse::<f64>().unwrap();
-    let clusters = directories("flux/clusters").into_iter();
-    let mut settings = clusters.map(|cluster| yaml(format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"].take());
-    let settings = settings.find(|settings| settings["ENVIRONMENT"] == environment).unwrap();
+    let parse = |text: &str| text.trim_end_matches("Gi").parse::<f64>().unwrap();
+    let settings_of = |cluster| cluster_settings(&repository().join(format!("flux/clusters/{cluster}/cluster-settings.yaml")));
+    let mut clusters = directories("flux/clusters").into_iter().map(settings_of);
+    let settings = clusters.find(|settings| settings["ENVIRONMENT"] == environment).unwrap();
     // Each node has a storage process and a log process.
     let database = 2.0 * parse(&settings["FDB_NODES"]) * parse(&settings["FDB_VOLUME_SIZE"]);
 
-    let release = yaml(format!("flux/infrastructure/{environment}/controllers/prometheus.yaml"));
+    let release = read_yaml(&format!("flux/infrastructure/{environment}/controllers/prometheus.yaml"));
     let prometheus = &release["spec"]["values"]["prometheus"]["prometheusSpec"];
-    let size = parse(&prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"]);
+    let size =
+        parse(prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"].as_str().unwrap());
     database + size * prometheus["replicas"].as_f64().unwrap_or(1.0)
 }
 
@@ -168,7 +168,7 @@ fn with_table(page: &str, name: &str, table: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn page_and_budgets_match_the_environments() {
-    let prices: Json = serde_saphyr::from_str(&read("terraform/prices.yaml")).unwrap();
+    let prices = read_yaml("terraform/prices.yaml");
     let (staging, production) = (estimate("staging", &prices).await, estimate("production", &prices).await);
     let page = with_table(&read(PAGE), "costs", &costs_table(&staging, &production));
     let page = with_table(&page, "limits", &limits_table(&staging, &production));

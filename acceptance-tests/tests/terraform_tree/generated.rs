@@ -4,12 +4,11 @@ use std::io::Write as _;
 use std::process::Command;
 
 use acceptance_tests::terraform::tool::repository;
-use serde_json::Value as Json;
 
-use crate::tree::{directories, read};
+use crate::tree::{directories, read, read_yaml};
 
 fn preferred_version(component: &str) -> String {
-    let versions: Json = serde_saphyr::from_str(&read("versions.yaml")).unwrap();
+    let versions = read_yaml("versions.yaml");
     let version = versions[component]["preferred"].as_str();
     version.unwrap_or_else(|| panic!("versions.yaml has no preferred version of {component}")).to_owned()
 }

@@ -11,7 +11,7 @@ use talos::version::{KubernetesVersion, TalosVersion};
 
 use crate::machinery::Machinery;
 use crate::page::{table, without_backticks};
-use crate::tree::{directories, files, read};
+use crate::tree::{directories, files, read, read_yaml};
 
 const ENVIRONMENTS: [&str; 3] = ["dev", "staging", "production"];
 
@@ -66,7 +66,7 @@ fn documented_patches() -> Vec<DocumentedPatch> {
 }
 
 fn talconfig() -> Json {
-    serde_saphyr::from_str(&read("talos/talconfig.yaml")).unwrap()
+    read_yaml("talos/talconfig.yaml")
 }
 
 fn talos(minor: u16) -> TalosVersion {
@@ -107,7 +107,7 @@ fn readme_lists_all_patches() {
 fn both_forms_of_a_patch_have_the_same_settings() {
     for (path, until, since) in SETTINGS {
         let setting = |form: &str, pointer: &str| -> Json {
-            let patch: Json = serde_saphyr::from_str(&read(&format!("talos/patches/{form}{path}"))).unwrap();
+            let patch = read_yaml(&format!("talos/patches/{form}{path}"));
             patch.pointer(pointer).unwrap_or_else(|| panic!("{form}{path} has no {pointer}")).clone()
         };
         assert_eq!(setting(UNTIL, until), setting(SINCE, since), "{path}");

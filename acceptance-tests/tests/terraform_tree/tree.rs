@@ -1,5 +1,6 @@
 //! A copy of `terraform/` and `talos/` in which tests run Terraform or OpenTofu, with or without a sandbox.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
@@ -175,6 +176,17 @@ impl DerefMut for Tree {
 /// Reads a file of the repository.
 pub(crate) fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
+/// Reads a YAML file of the repository.
+pub(crate) fn read_yaml(path: &str) -> Json {
+    serde_saphyr::from_str(&read(path)).unwrap()
+}
+
+/// Reads the data of a `cluster-settings.yaml`.
+pub(crate) fn cluster_settings(file: &Path) -> BTreeMap<String, String> {
+    let config_map: Json = serde_saphyr::from_str(&fs::read_to_string(file).unwrap()).unwrap();
+    serde_json::from_value(config_map["data"].clone()).unwrap()
 }
 
 /// Returns the names of the directories in a directory of the repository, sorted, without hidden ones.
