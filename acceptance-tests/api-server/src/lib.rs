@@ -119,7 +119,7 @@ impl ApiServer {
 }
 
 /// Returns the path of a program that the Makefile builds. An environment variable can name another one.
-pub fn built(variable: &str, name: &str) -> PathBuf {
+fn built(variable: &str, name: &str) -> PathBuf {
     let own = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build/bin").join(name);
     let path = std::env::var_os(variable).map_or_else(own, PathBuf::from);
     let path = path.canonicalize().unwrap_or(path);

@@ -18,7 +18,7 @@ const LONDON: [&str; 5] = ["new-region", "lon1", "--provider=aws", "--env=stagin
 
 /// Copies this repository with its first two regions.
 fn tree() -> Repo {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let root = support::programs::repository();
     let repo = Repo::new(&[]);
     for folder in ["flux", "terraform", "talos", "docs", "versions.yaml"] {
         copy(&root.join(folder), &repo, folder);

@@ -8,14 +8,11 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::support::programs::repository;
 use crate::support::{Repo, kustomization, object};
 
 /// The tags that the guide starts from. Those in the tree change with every release.
 const FIRST_TAGS: [(&str, &str); 2] = [("engine-main", "main-a31e3c3-1768110286"), ("engine-release", "v1.2.3")];
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
-}
 
 /// Returns each command of the guide with the lines below it.
 fn commands(guide: &str) -> Vec<(&str, Vec<&str>)> {
@@ -123,8 +120,8 @@ fn contains(built: &Value, namespace: &str, object: &str) -> bool {
 #[test]
 fn the_commands_print_what_the_guide_shows() {
     let origin = Repo::new(&[]);
-    for file in files(&root().join("flux")) {
-        origin.write(file.strip_prefix(root()).unwrap().to_str().unwrap(), &fs::read_to_string(&file).unwrap());
+    for file in files(&repository().join("flux")) {
+        origin.write(file.strip_prefix(repository()).unwrap().to_str().unwrap(), &fs::read_to_string(&file).unwrap());
     }
     for (policy, tag) in FIRST_TAGS {
         set_tag(origin.path(), policy, tag);
@@ -134,7 +131,7 @@ fn the_commands_print_what_the_guide_shows() {
     git(&clone, &["clone", "-q", origin.path().to_str().unwrap(), "."]);
     let staging = clone.build(&["staging-nyc1", "--releases", "never"]);
 
-    let guide = fs::read_to_string(root().join("docs/guides/release.md")).unwrap();
+    let guide = fs::read_to_string(repository().join("docs/guides/release.md")).unwrap();
     let commands = commands(&guide);
     assert!(!commands.is_empty());
     for (command, shown) in commands {

@@ -5,12 +5,12 @@ use std::io::Read as _;
 use std::path::Path;
 use std::process::Command;
 
-use api_server::built;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::api::Api;
 use crate::definitions::{Definitions, wait_until_served};
+use crate::support::built;
 
 /// A running API server. It stops when this is dropped.
 pub(crate) struct ApiServer {
@@ -58,7 +58,7 @@ impl ApiServer {
 }
 
 fn kubectl(folder: &Path) -> Command {
-    let mut kubectl = Command::new(built("KUBECTL_CLI", "kubectl"));
+    let mut kubectl = Command::new(built("kubectl"));
     // Ignores the user's settings and clusters.
     kubectl
         .env_clear()

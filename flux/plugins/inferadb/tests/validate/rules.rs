@@ -219,20 +219,8 @@ apps/kustomization.yaml:11: kustomization: Kustomization.kustomize.toolkit.fluxc
 #[test]
 fn cilium_policies_deny_by_default_in_the_namespaces_that_they_select() {
     let selecting = |expression: &str| format!("{{endpointSelector: {{matchExpressions: [{expression}]}}, ingress: [{{}}]}}");
-    let cluster_wide = |spec: &str| {
-        format!(
-            "kind: CiliumClusterwideNetworkPolicy
-metadata: {{name: deny}}
-spec: {spec}"
-        )
-    };
-    let namespaced = |spec: &str| {
-        format!(
-            "kind: CiliumNetworkPolicy
-metadata: {{name: deny, namespace: web}}
-spec: {spec}"
-        )
-    };
+    let cluster_wide = |spec: &str| format!("kind: CiliumClusterwideNetworkPolicy\nmetadata: {{name: deny}}\nspec: {spec}");
+    let namespaced = |spec: &str| format!("kind: CiliumNetworkPolicy\nmetadata: {{name: deny, namespace: web}}\nspec: {spec}");
     let name = "io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name";
     for (policy, is_open) in [
         (cluster_wide(&selecting("{key: io.kubernetes.pod.namespace, operator: Exists}")), false),
@@ -247,15 +235,7 @@ spec: {spec}"
     ] {
         let repo = repo();
         let infra = INFRA.replacen("  podSelector: {}", "  podSelector: {matchLabels: {a: b}}", 1);
-        repo.write(
-            "infra/all.yaml",
-            &format!(
-                "{infra}---
-apiVersion: cilium.io/v2
-{policy}
-"
-            ),
-        );
+        repo.write("infra/all.yaml", &format!("{infra}---\napiVersion: cilium.io/v2\n{policy}\n"));
         let out = validate(&repo, &[]).out;
         assert_eq!(out.contains(": default-deny: "), is_open, "{policy}: {out}");
     }
