@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use clouds::aws::arn;
 use tf_provider::{Model, Timeouts, Value};
 
 use super::validators;
@@ -112,6 +113,6 @@ pub(crate) struct Replica {
     #[attr(optional, computed, validate = validators::bucket)]
     pub(crate) name: Value<String>,
     /// ARN of an IAM policy to use as the permissions boundary of `replication_role`. The policy must allow S3 to replicate objects.
-    #[attr(optional, validate = crate::cluster::policy_arn)]
+    #[attr(optional, validate = arn::validate_policy)]
     pub(crate) permissions_boundary: Value<String>,
 }

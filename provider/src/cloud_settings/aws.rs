@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clouds::aws::AwsSettings;
+use clouds::aws::{AwsSettings, arn};
 use tf_provider::{Diagnostic, Model, Value, parse_duration, path};
 
 use super::{list, optional, paths};
@@ -61,7 +61,7 @@ pub(crate) struct Aws {
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct AssumeRole {
     /// ARN of the role.
-    #[attr(required, validate = role_arn)]
+    #[attr(required, validate = arn::validate_role)]
     pub(crate) role_arn: Value<String>,
     /// Name of the session. Defaults to `terraform-provider-inferadb`.
     #[attr(optional)]
@@ -123,21 +123,6 @@ fn url(text: &str) -> Result<(), String> {
     match rest {
         Some(host) if !host.is_empty() && !host.starts_with('/') && !host.contains(char::is_whitespace) => Ok(()),
         _ => Err(format!("`{text}` is not a URL. Use a form such as `https://ec2.example.com`.")),
-    }
-}
-
-/// Checks the form `arn:PARTITION:iam::ACCOUNT:role/PATH/NAME`.
-fn role_arn(text: &str) -> Result<(), String> {
-    let parts: Vec<&str> = text.splitn(6, ':').collect();
-    let is_role = |partition: &str, account: &str, role: &str| {
-        partition.starts_with("aws")
-            && account.len() == 12
-            && account.bytes().all(|c| c.is_ascii_digit())
-            && role.strip_prefix("role/").is_some_and(|name| !name.is_empty())
-    };
-    match parts.as_slice() {
-        ["arn", partition, "iam", "", account, role] if is_role(partition, account, role) => Ok(()),
-        _ => Err(format!("`{text}` is not the ARN of a role. Use a form such as `arn:aws:iam::123456789012:role/deploy`.")),
     }
 }
 
@@ -307,17 +292,6 @@ mod tests {
         assert_eq!(session_duration("12h"), Ok(Duration::from_hours(12)));
         for wrong in ["", "1d", "14m", "13h"] {
             assert!(session_duration(wrong).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn accepts_only_arns_of_roles() {
-        for right in ["arn:aws:iam::123456789012:role/deploy", "arn:aws-us-gov:iam::123456789012:role/team/deploy"] {
-            assert_eq!(role_arn(right), Ok(()), "{right}");
-        }
-        for wrong in ["foo", "", "arn:aws:iam::123456789012:user/me", "arn:aws:iam::1:role/a", "arn:aws:iam::123456789012:role/"]
-        {
-            assert!(role_arn(wrong).is_err(), "{wrong}");
         }
     }
 

@@ -4,6 +4,7 @@
 //! the same folder: a snapshot can only be restored with them. A cluster that is restored has the same secrets, so it continues the folder. A
 //! new cluster with the same name has others, so it never deletes the snapshots of the previous one.
 
+use clouds::aws::arn;
 use clouds::{Bucket, Cloud, Machine, MachineRole, Upload};
 use talos::client::EtcdSnapshot;
 use talos::secrets::{ClusterDetails, SecretsBundle};
@@ -277,7 +278,7 @@ pub(super) async fn check_bucket(cloud: &dyn Cloud, settings: &EtcdSnapshots) ->
 fn check_key_region(bucket: &dyn Bucket, settings: &EtcdSnapshots, key: &str) -> Result<(), Diagnostic> {
     let region = bucket.region();
     // Without an ARN, it is the ID of a key in the region of the bucket.
-    let Some(other) = key.split(':').nth(3).filter(|other| *other != region) else { return Ok(()) };
+    let Some(other) = arn::region(key).filter(|other| *other != region) else { return Ok(()) };
     let name = settings.bucket.as_str().unwrap_or_default();
     Err(Diagnostic::error(format!("The KMS key is in `{other}`, but bucket `{name}` is in `{region}`"))
         .detail(format!("S3 needs a key in the region of the bucket. Set `kms_key_arn` to one in `{region}`."))

@@ -95,7 +95,6 @@ pub(crate) use data_source::ClusterDataSource;
 pub(crate) use endpoints::{endpoint, host};
 pub(crate) use existing::ExistingCluster;
 pub(crate) use machines::talos_addresses;
-pub(crate) use validators::policy_arn;
 
 /// The `inferadb_cluster` resource.
 pub(crate) struct ClusterResource;

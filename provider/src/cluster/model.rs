@@ -6,6 +6,7 @@ mod snapshots;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use clouds::aws::arn;
 use talos::version::TalosVersion;
 use tf_provider::{Model, Object, Set, Timeouts, Value, parse_duration};
 
@@ -110,7 +111,7 @@ pub(crate) struct ClusterModel {
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) worker_instance_profile: Value<String>,
     /// ARN of an IAM policy to use as the permissions boundary of the roles that the provider creates for the nodes.
-    #[attr(optional, validate = validators::policy_arn)]
+    #[attr(optional, validate = arn::validate_policy)]
     pub(crate) permissions_boundary: Value<String>,
     /// Whether kubelets pull images from ECR with the IAM role of their node. Requires the extension `siderolabs/ecr-credential-provider`,
     /// which the official images have since Talos v1.12. Defaults to `true` for new clusters with `cloud_integration` and such an image.
@@ -126,7 +127,7 @@ pub(crate) struct ClusterModel {
     pub(crate) drain_timeout: Value<String>,
     /// ARN of the service-linked role that Auto Scaling uses to launch the nodes of spot and autoscaling pools. Defaults to
     /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Not supported on Docker.
-    #[attr(optional, validate = groups::role_arn)]
+    #[attr(optional, validate = arn::validate_autoscaling_role)]
     pub(crate) autoscaling_role_arn: Value<String>,
     /// Whether to refuse to destroy or replace the cluster. The setting is stored in the cloud, as a tag. To destroy the cluster,
     /// set this to `false` and apply first.

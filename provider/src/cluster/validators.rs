@@ -116,13 +116,6 @@ pub(super) fn instance_profile(name: &str) -> Validation {
     Err(format!("`{name}` is not the name of an instance profile. Use its name, not its ARN or its path."))
 }
 
-pub(crate) fn policy_arn(arn: &str) -> Validation {
-    if arn.starts_with("arn:") && arn.contains(":iam::") && arn.contains(":policy/") {
-        return Ok(());
-    }
-    Err(format!("`{arn}` is not the ARN of an IAM policy. Use one such as `arn:aws:iam::123456789012:policy/boundary`."))
-}
-
 /// Checks the URL of an OIDC provider by the rules of IAM: `https`, at most 255 characters, no port and no query.
 pub(super) fn issuer_url(url: &str) -> Validation {
     let address = url.strip_prefix("https://").unwrap_or_default();

@@ -1,6 +1,7 @@
 //! Account and partition of the credentials.
 
 use super::caches::Identity;
+use super::arn::Arn;
 use super::call::Api;
 use super::client::Aws;
 use super::missing_credentials;
@@ -23,7 +24,7 @@ impl Aws {
                     .send(|| client.get_caller_identity().send())
                     .await?;
                 let account = answer.account().unwrap_or_default().to_owned();
-                let partition = answer.arn().and_then(|arn| arn.split(':').nth(1)).unwrap_or("aws").to_owned();
+                let partition = answer.arn().and_then(Arn::parse).map_or("aws", |arn| arn.partition).to_owned();
                 Ok(Identity { account, partition })
             })
             .await

@@ -16,6 +16,7 @@
 //! - NAT gateways and VPC endpoints are looked up in their subnet or VPC first.
 
 mod anchors;
+pub mod arn;
 mod backup;
 mod bucket;
 mod bucket_content;

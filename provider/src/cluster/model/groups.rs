@@ -67,18 +67,6 @@ fn max_price(text: &str) -> Validation {
     Err(format!("`{text}` is not a valid price. Use a number from {MIN_PRICE}, such as `0.10`."))
 }
 
-pub(super) fn role_arn(arn: &str) -> Validation {
-    let parts: Vec<&str> = arn.split(':').collect();
-    let path = "role/aws-service-role/autoscaling.amazonaws.com/";
-    if matches!(parts.as_slice(), ["arn", _, "iam", "", _, role] if role.len() > path.len() && role.starts_with(path)) {
-        return Ok(());
-    }
-    Err(format!(
-        "`{arn}` is not the ARN of a service-linked role for Auto Scaling. Use a value such as \
-         `arn:aws:iam::123456789012:{path}AWSServiceRoleForAutoScaling_SUFFIX`."
-    ))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -89,12 +77,5 @@ mod tests {
         for wrong in ["", "0", "0.0001", "$1", "1e3", "inf", "-1"] {
             assert!(max_price(wrong).is_err(), "{wrong}");
         }
-    }
-
-    #[test]
-    fn refuses_roles_that_are_not_linked_to_auto_scaling() {
-        let linked = "arn:aws:iam::123456789012:role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling_a";
-        assert_eq!(role_arn(linked), Ok(()));
-        assert!(role_arn("arn:aws:iam::123456789012:role/autoscaling").is_err());
     }
 }

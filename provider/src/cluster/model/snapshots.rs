@@ -1,5 +1,6 @@
 //! The blocks about snapshots of etcd.
 
+use clouds::aws::arn;
 use tf_provider::{Model, Value};
 
 type Validation = Result<(), String>;
@@ -22,7 +23,7 @@ pub(crate) struct EtcdSnapshots {
     pub(crate) keep: Value<i64>,
     /// ARN of the KMS key that encrypts the snapshots and secrets. Defaults to the key of the bucket's default encryption, which must be a
     /// customer managed one.
-    #[attr(optional, validate = kms_key_arn)]
+    #[attr(optional, validate = arn::validate_kms_key)]
     pub(crate) kms_key_arn: Value<String>,
 }
 
@@ -53,19 +54,6 @@ fn keep(count: &i64) -> Validation {
     if (1..=MAX_KEEP).contains(count) { Ok(()) } else { Err(format!("Keep 1 to {MAX_KEEP} snapshots, not {count}.")) }
 }
 
-fn kms_key_arn(arn: &str) -> Validation {
-    let parts: Vec<&str> = arn.split(':').collect();
-    if arn.contains(":alias/aws/") {
-        return Err(format!(
-            "`{arn}` is an AWS managed key, which every role in the account can use. Use a customer managed key."
-        ));
-    }
-    if matches!(parts.as_slice(), ["arn", _, "kms", _, _, key] if key.starts_with("key/") || key.starts_with("alias/")) {
-        return Ok(());
-    }
-    Err(format!("`{arn}` is not the ARN of a KMS key. Use a value such as `arn:aws:kms:us-east-1:123456789012:key/ID`."))
-}
-
 fn snapshot_key(key: &str) -> Validation {
     if [".age", ".zst"].iter().any(|ending| key.ends_with(ending)) {
         return Err(format!(
@@ -79,15 +67,6 @@ fn snapshot_key(key: &str) -> Validation {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn refuses_what_is_not_a_kms_key() {
-        assert_eq!(kms_key_arn("arn:aws:kms:us-east-1:123456789012:key/1-2"), Ok(()));
-        assert_eq!(kms_key_arn("arn:aws-us-gov:kms:us-gov-east-1:123456789012:alias/etcd"), Ok(()));
-        assert!(kms_key_arn("alias/etcd").is_err());
-        assert!(kms_key_arn("arn:aws:kms:us-east-1:123456789012:alias/aws/s3").unwrap_err().contains("customer managed"));
-        assert!(kms_key_arn("arn:aws:s3:::bucket").is_err());
-    }
 
     #[test]
     fn refuses_encrypted_snapshots() {
