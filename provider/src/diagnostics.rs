@@ -83,12 +83,12 @@ fn detail(error: &Error, next_run: &str) -> String {
         Error::OwnershipMismatch { object, owner } => {
             let tag = owner.as_deref().map_or_else(
                 || "no ownership tag".to_owned(),
-                |id| format!("the ownership tag `{id}`, which is not the one of this resource"),
+                |id| format!("the ownership tag `{id}`, which differs from the ownership ID in this state"),
             );
             format!(
-                "{object} has {tag}. Another state or resource may manage it now. It was not changed.\n\n\
-                 Run `terraform plan -refresh-only` to see what this state still manages. To manage it here, remove it from any \
-                 other state and import it."
+                "{object} has {tag}. Another Terraform state or resource may manage it now, so the provider did not change it.\n\n\
+                 Run `terraform plan -refresh-only` to see what this state still manages. To manage the object here again, find the \
+                 Terraform resource that it belongs to. Remove that resource from any other state, and import it into this one."
             )
         }
         Error::Timeout { object, awaited, seconds } => format!(
@@ -98,7 +98,7 @@ fn detail(error: &Error, next_run: &str) -> String {
         Error::NotEmpty { object, message } => format!("{object} is not empty: {message}"),
         Error::Failed { operation, object, message } => format!("`{operation}` for {object} failed: {message}\n\n{next_run}"),
         Error::Api { operation, object, code, message } if code.is_empty() => format!(
-            "`{operation}` for {object} got no valid response: {message}\n\n\
+            "No valid response to `{operation}` for {object}: {message}\n\n\
              Check the connection to the cloud's API (network, proxy, `endpoints`), then try again. {next_run}"
         ),
         Error::Api { operation, object, code, message } => {
@@ -162,9 +162,9 @@ mod tests {
     fn ownership_errors_show_the_other_id() {
         let error = Error::OwnershipMismatch { object: "network `vpc-1`".into(), owner: Some("abc".into()) };
         insta::assert_snapshot!(detail(&error, APPLY_RESUMES), @r"
-        network `vpc-1` has the ownership tag `abc`, which is not the one of this resource. Another state or resource may manage it now. It was not changed.
+        network `vpc-1` has the ownership tag `abc`, which differs from the ownership ID in this state. Another Terraform state or resource may manage it now, so the provider did not change it.
 
-        Run `terraform plan -refresh-only` to see what this state still manages. To manage it here, remove it from any other state and import it.
+        Run `terraform plan -refresh-only` to see what this state still manages. To manage the object here again, find the Terraform resource that it belongs to. Remove that resource from any other state, and import it into this one.
         ");
     }
 
@@ -179,7 +179,7 @@ mod tests {
         assert!(apply_error("Cannot create it", &error).detail_text().ends_with(APPLY_RESUMES));
         assert!(delete_error("Cannot delete it", &error).detail_text().ends_with(DELETE_RESUMES));
         insta::assert_snapshot!(read_error("Cannot connect to `aws/us-east-1`", &error), @r"
-        Cannot connect to `aws/us-east-1`: `sts:GetCallerIdentity` for the credentials got no valid response: connection refused
+        Cannot connect to `aws/us-east-1`: No valid response to `sts:GetCallerIdentity` for the credentials: connection refused
 
         Check the connection to the cloud's API (network, proxy, `endpoints`), then try again.
         ");

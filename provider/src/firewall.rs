@@ -35,7 +35,7 @@ impl ExcessRules {
     /// Warns unless the account's quota is high enough. Assumes the default if the cloud region is unknown or does not report the quota.
     pub(crate) async fn warn(&self, cx: &PlanContext<ProviderData>, cloud_region: Option<&CloudRegion>) {
         let quota = match cloud_region {
-            Some(cloud_region) => Box::pin(account_quota(&cx.provider, cloud_region)).await,
+            Some(cloud_region) => Box::pin(account_quota(&cx.provider_data, cloud_region)).await,
             None => None,
         };
         if let Some(warning) = self.warning(quota) {
@@ -108,15 +108,18 @@ pub(crate) fn check_nodes(
     if is_open || nodes <= limits.max_nodes {
         return Ok(());
     }
-    let (until, remedy) = if deleted == 0 {
+    let (composition, remedy) = if deleted == 0 {
         (String::new(), "Use fewer nodes")
     } else {
-        (format!(" until {deleted} old ones are deleted"), "Replace fewer nodes at once")
+        (
+            format!(" during the apply: {planned} planned ones, and {deleted} old ones that are deleted afterwards"),
+            "Replace fewer nodes at once",
+        )
     };
     Err(Diagnostic::error("Too many nodes for a restricted Kubernetes API")
         .detail(format!(
-            "The cluster would have {nodes} nodes{until}. Each needs a firewall rule to reach the API, and there is room for {}. {remedy}, \
-             or allow `{ANYWHERE}`.",
+            "The cluster would have {nodes} nodes{composition}. Each node needs a firewall rule to reach the API, and the firewall \
+             supports at most {} nodes. {remedy}, or allow `{ANYWHERE}`.",
             limits.max_nodes
         ))
         .at(path!("kubernetes_api_allowed_cidrs")))
@@ -154,8 +157,8 @@ mod tests {
         let check = |cidrs: &[String], nodes| check_nodes(ProviderType::Aws, cidrs, nodes, 0);
         assert_eq!(check(&cidrs(1), 240), Ok(()));
         assert_eq!(check(&[ANYWHERE.to_owned()], 1000), Ok(()));
-        insta::assert_snapshot!(check(&cidrs(1), 241).unwrap_err(), @"kubernetes_api_allowed_cidrs: Too many nodes for a restricted Kubernetes API: The cluster would have 241 nodes. Each needs a firewall rule to reach the API, and there is room for 240. Use fewer nodes, or allow `0.0.0.0/0`.");
+        insta::assert_snapshot!(check(&cidrs(1), 241).unwrap_err(), @"kubernetes_api_allowed_cidrs: Too many nodes for a restricted Kubernetes API: The cluster would have 241 nodes. Each node needs a firewall rule to reach the API, and the firewall supports at most 240 nodes. Use fewer nodes, or allow `0.0.0.0/0`.");
         // A replacement of all workers creates the new ones first.
-        insta::assert_snapshot!(check_nodes(ProviderType::Aws, &cidrs(1), 133, 130).unwrap_err(), @"kubernetes_api_allowed_cidrs: Too many nodes for a restricted Kubernetes API: The cluster would have 263 nodes until 130 old ones are deleted. Each needs a firewall rule to reach the API, and there is room for 240. Replace fewer nodes at once, or allow `0.0.0.0/0`.");
+        insta::assert_snapshot!(check_nodes(ProviderType::Aws, &cidrs(1), 133, 130).unwrap_err(), @"kubernetes_api_allowed_cidrs: Too many nodes for a restricted Kubernetes API: The cluster would have 263 nodes during the apply: 133 planned ones, and 130 old ones that are deleted afterwards. Each node needs a firewall rule to reach the API, and the firewall supports at most 240 nodes. Replace fewer nodes at once, or allow `0.0.0.0/0`.");
     }
 }

@@ -3,7 +3,7 @@
 //! | resource | `id` | `terraform import` also accepts |
 //! | --- | --- | --- |
 //! | region | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME` | `ENVIRONMENT/NAME`, if the name stands for a cloud region |
-//! | cluster, backup store | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME` | `ENVIRONMENT/REGION/NAME`, if the region's name stands for a cloud region |
+//! | cluster, backup store | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME` | `ENVIRONMENT/REGION_NAME/NAME`, if the region's name stands for a cloud region |
 //!
 //! In old states, the `id` of clusters and backup stores has the short form. Only messages use it.
 
@@ -96,8 +96,8 @@ impl MemberId {
             _ => {
                 return Err(invalid(
                     id,
-                    "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`, such as \
-                     `production/aws/us-east-1/nyc1/prod-nyc1`.",
+                    "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as \
+                     `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.",
                 ));
             }
         };
@@ -193,7 +193,7 @@ mod tests {
         insta::assert_snapshot!(region("production/blue"), @"`production/blue` is not a valid ID. `blue` is not an alias of a cloud region. Use the long form, such as `production/aws/us-east-1/blue`.");
         insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use `aws` or `docker`.");
         insta::assert_snapshot!(region("Prod/aws/us-east-1/nyc1"), @"`Prod/aws/us-east-1/nyc1` is not a valid ID. `Prod` is not a valid name. Use lower-case letters, digits and hyphens, and a letter or digit at both ends.");
-        insta::assert_snapshot!(member("a/b"), @"`a/b` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`, such as `production/aws/us-east-1/nyc1/prod-nyc1`.");
+        insta::assert_snapshot!(member("a/b"), @"`a/b` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.");
         insta::assert_snapshot!(member("production/nyc1/"), @"`production/nyc1/` is not a valid ID. The name is empty.");
     }
 }

@@ -170,11 +170,11 @@ fn finished_earlier(anchor: &AnchorResource) -> String {
 
 fn how_to_manage(anchor: &AnchorResource, import_id: &str) -> String {
     format!(
-        "To manage it here, remove it from any other state and import it:\n\n    \
-         terraform import {}.LABEL {import_id}\n\n\
-         If Terraform is replacing it, the cause is `create_before_destroy`: the new resource is created before the old one is \
-         destroyed, but both cannot have the same name. Remove `create_before_destroy` from it and from all resources that depend \
-         on it, or choose another `name`.",
+        "If the plan replaces this resource, the conflict comes from `create_before_destroy`: the new resource would have the same name \
+         as the old one, which still exists. Remove `create_before_destroy` from this resource and from all resources that depend \
+         on it, or choose another `name`.\n\n\
+         If the plan does not replace it, remove it from any other state and import it:\n\n    \
+         terraform import {}.LABEL {import_id}",
         resource_type(anchor.kind)
     )
 }
@@ -349,11 +349,11 @@ mod tests {
         insta::assert_snapshot!(check(&anchor("vpc-1", true), resumes(), false), @r"
         `inferadb_region` `nyc1` already exists: An earlier apply created it (`vpc-1` in environment `production`, region `nyc1`), so a state may already manage it. The apply will fail.
 
-        To manage it here, remove it from any other state and import it:
+        If the plan replaces this resource, the conflict comes from `create_before_destroy`: the new resource would have the same name as the old one, which still exists. Remove `create_before_destroy` from this resource and from all resources that depend on it, or choose another `name`.
+
+        If the plan does not replace it, remove it from any other state and import it:
 
             terraform import inferadb_region.LABEL production/aws/us-east-1/nyc1
-
-        If Terraform is replacing it, the cause is `create_before_destroy`: the new resource is created before the old one is destroyed, but both cannot have the same name. Remove `create_before_destroy` from it and from all resources that depend on it, or choose another `name`.
         ");
         assert_eq!(check(&anchor("vpc-1", true), resumes(), true), "");
     }
@@ -363,11 +363,11 @@ mod tests {
         insta::assert_snapshot!(already_exists(&anchor("vpc-1", true), "production/aws/us-east-1/nyc1"), @r"
         name: `inferadb_region` `nyc1` already exists: An earlier apply created it (`vpc-1` in environment `production`, region `nyc1`), so a state may already manage it. Nothing was changed.
 
-        To manage it here, remove it from any other state and import it:
+        If the plan replaces this resource, the conflict comes from `create_before_destroy`: the new resource would have the same name as the old one, which still exists. Remove `create_before_destroy` from this resource and from all resources that depend on it, or choose another `name`.
+
+        If the plan does not replace it, remove it from any other state and import it:
 
             terraform import inferadb_region.LABEL production/aws/us-east-1/nyc1
-
-        If Terraform is replacing it, the cause is `create_before_destroy`: the new resource is created before the old one is destroyed, but both cannot have the same name. Remove `create_before_destroy` from it and from all resources that depend on it, or choose another `name`.
         ");
     }
 

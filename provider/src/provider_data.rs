@@ -185,7 +185,7 @@ impl ProviderData {
             Some(own) if own != environment => {
                 Err(Diagnostic::error(format!("`{id}` belongs to another environment")).detail(format!(
                     "{source} refers to environment `{environment}`, but the provider has `environment = \"{own}\"`. Nothing was \
-                     changed. Use a provider alias for `{environment}`, or refer to environment `{own}`."
+                     changed. Use a provider alias for `{environment}`, or use an ID in environment `{own}`."
                 )))
             }
             _ => Ok(()),
@@ -239,7 +239,7 @@ mod tests {
     fn refuses_to_create_in_another_environment() {
         let provider = provider_data(Value::Null);
         assert_eq!(provider.check_environment("production/nyc1/b", "production", "`region_id`"), Ok(()));
-        insta::assert_snapshot!(provider.check_environment("u/sfo1/b", "u", "`region_id`").unwrap_err(), @r#"`u/sfo1/b` belongs to another environment: `region_id` refers to environment `u`, but the provider has `environment = "production"`. Nothing was changed. Use a provider alias for `u`, or refer to environment `production`."#);
+        insta::assert_snapshot!(provider.check_environment("u/sfo1/b", "u", "`region_id`").unwrap_err(), @r#"`u/sfo1/b` belongs to another environment: `region_id` refers to environment `u`, but the provider has `environment = "production"`. Nothing was changed. Use a provider alias for `u`, or use an ID in environment `production`."#);
     }
 
     #[test]

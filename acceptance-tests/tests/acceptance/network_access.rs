@@ -123,7 +123,7 @@ async fn plans_count_firewall_rules() {
         it.extra = "kubernetes_api_allowed_cidrs = [\"10.0.0.0/8\"]".to_owned();
     });
     workspace.write("main.tf", &restricted.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["kubernetes_api_allowed_cidrs", "243 nodes", "room for 240"]);
+    workspace.plan().await.unwrap().fails().says(&["kubernetes_api_allowed_cidrs", "243 nodes", "at most 240 nodes"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

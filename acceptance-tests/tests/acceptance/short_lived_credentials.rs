@@ -190,7 +190,7 @@ async fn commands_issue_credentials_to_people() {
             1,
             "error: Cluster `test/aws/us-east-1/nyc1/other` does not exist",
         ),
-        (&["kubeconfig", ID, "--ttl", "soon"], 2, "`soon` is not a lifetime. Use a duration from `1m` to `8760h`"),
+        (&["kubeconfig", ID, "--ttl", "soon"], 2, "`soon` is not a duration between `1m` and `8760h`"),
         (&["talosconfig", ID, "--role", "admin"], 2, "Talos has no role `admin`. Use `os:admin`"),
         (&["kubeconfig", "demo"], 2, "`demo` is not a valid ID. Use `ENVIRONMENT/"),
         (&["kubeconfigs"], 2, "a similar subcommand exists: 'kubeconfig'"),

@@ -195,10 +195,7 @@ impl Descriptor {
                 [] => String::new(),
                 aliases => format!(", or an alias: {}", list(aliases)),
             };
-            format!(
-                "`{name}` is not a known region of `{}`. Use the cloud's name of a region, such as `{example}`{aliases}.",
-                self.provider_type
-            )
+            format!("`{name}` is not a known region of `{}`. Use a region such as `{example}`{aliases}.", self.provider_type)
         })
     }
 
@@ -313,7 +310,7 @@ mod tests {
     fn lists_valid_names_for_an_unknown_region() {
         insta::assert_snapshot!(
             aws().region("nyc2").unwrap_err(),
-            @"`nyc2` is not a known region of `aws`. Use the cloud's name of a region, such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2)."
+            @"`nyc2` is not a known region of `aws`. Use a region such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2)."
         );
         assert_eq!(
             ProviderType::Docker.descriptor().region("nyc1").unwrap_err(),

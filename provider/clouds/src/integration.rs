@@ -52,7 +52,7 @@ pub struct IntegrationSpec {
 /// Actual integration of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IntegrationState {
-    /// ID by which controllers know the cluster.
+    /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`.
     pub cluster_id: String,
     /// Key of the tag with that ID.
     pub cluster_tag: String,

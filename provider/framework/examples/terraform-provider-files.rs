@@ -106,18 +106,18 @@ impl Resource for FileResource {
     }
 
     async fn create(&self, cx: &ApplyContext<Self>, _planned_private: (), plan: File) -> Result<(File, ()), Diagnostics> {
-        let file_path = cx.provider.path_of(&plan);
+        let file_path = cx.provider_data.path_of(&plan);
         if fs::try_exists(&file_path).await.unwrap_or(false) {
             return Err(Diagnostic::error("The file already exists")
                 .detail(format!("Choose a different `name`, or delete `{}`.", file_path.display()))
                 .at(path!("name"))
                 .into());
         }
-        cx.provider.write(plan).await
+        cx.provider_data.write(plan).await
     }
 
     async fn read(&self, cx: &ReadContext<Directory>, _private: Option<()>, mut state: File) -> ReadResult<Self> {
-        let file_path = cx.provider.path_of(&state);
+        let file_path = cx.provider_data.path_of(&state);
         match fs::read_to_string(&file_path).await {
             Ok(content) => {
                 state.size = size(&content);
@@ -137,7 +137,7 @@ impl Resource for FileResource {
         _prior: File,
         plan: File,
     ) -> Result<(File, ()), Diagnostics> {
-        cx.provider.write(plan).await
+        cx.provider_data.write(plan).await
     }
 
     async fn delete(
@@ -147,8 +147,12 @@ impl Resource for FileResource {
         _planned_private: (),
         prior: File,
     ) -> Result<(), Diagnostics> {
-        let file_path = cx.provider.path_of(&prior);
-        fs::remove_file(&file_path).await.map_err(|error| io_error("Cannot delete the file", &error).into())
+        let file_path = cx.provider_data.path_of(&prior);
+        match fs::remove_file(&file_path).await {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(io_error("Cannot delete the file", &error).into()),
+            // A file that is already gone counts as deleted.
+            _ => Ok(()),
+        }
     }
 }
 
@@ -190,7 +194,7 @@ impl DataSource for ListDataSource {
 
     async fn read(&self, cx: &ReadContext<Directory>, mut config: List) -> Result<List, Diagnostics> {
         let cannot_list = |error: io::Error| io_error("Cannot list the directory", &error);
-        let mut entries = fs::read_dir(&cx.provider.0).await.map_err(cannot_list)?;
+        let mut entries = fs::read_dir(&cx.provider_data.0).await.map_err(cannot_list)?;
         let mut names = Vec::new();
         while let Some(entry) = entries.next_entry().await.map_err(cannot_list)? {
             names.push(Value::Known(entry.file_name().to_string_lossy().into_owned()));
@@ -221,7 +225,7 @@ impl EphemeralResource for SecretResource {
     type Private = ();
 
     async fn open(&self, cx: &ReadContext<Directory>, mut config: Secret) -> OpenResult<Self> {
-        let file_path = cx.provider.0.join(config.name.as_str().unwrap_or_default());
+        let file_path = cx.provider_data.0.join(config.name.as_str().unwrap_or_default());
         let content =
             fs::read_to_string(file_path).await.map_err(|error| io_error("Cannot read the secret", &error).at(path!("name")))?;
         config.content = content.into();

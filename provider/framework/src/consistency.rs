@@ -28,15 +28,17 @@ pub(crate) fn check_apply(block: &Block, planned: &Cty, state: &Cty) -> Result<(
 pub(crate) fn check_known(block: &Block, state: &Cty) -> Result<(), Diagnostics> {
     let mut violations = Violations::new("Provider returned an invalid state");
     for path in unknown_paths(block, state) {
-        violations.add(&path, "is unknown, but all values of a state must be known");
+        violations.add(&path, "contains an unknown value, but all values of a state must be known");
     }
     violations.diagnostics.into_result()
 }
 
 /// Checks that the data of an ephemeral resource has no unknown values, and contains the configured ones.
 pub(crate) fn check_ephemeral(block: &Block, config: &Cty, result: &Cty) -> Result<(), Diagnostics> {
-    check_known(block, result)?;
     let mut violations = Violations::new("Provider returned an invalid ephemeral resource");
+    for path in unknown_paths(block, result) {
+        violations.add(&path, "contains an unknown value, but all values of an ephemeral resource must be known");
+    }
     violations.check_block_against_config(block, &Cty::Null, config, result, &Path::root());
     violations.diagnostics.into_result()
 }
@@ -59,8 +61,8 @@ impl Violations {
 
     fn check_block_against_config(&mut self, block: &Block, prior: &Cty, config: &Cty, planned: &Cty, path: &Path) {
         match (config.is_null(), planned.is_null()) {
-            (false, true) => return self.add(path, "is configured, but missing from the plan"),
-            (true, false) => return self.add(path, "is planned, but not configured"),
+            (false, true) => return self.add(path, "is configured, but missing"),
+            (true, false) => return self.add(path, "is present, but not configured"),
             (true, true) => return,
             (false, false) => {}
         }
@@ -85,9 +87,9 @@ impl Violations {
             return;
         }
         if config.is_null() {
-            self.add(path, "has a planned value, but is neither configured nor computed");
+            self.add(path, "has a value, but is neither configured nor computed");
         } else {
-            self.add(path, "has a planned value that differs from the configuration");
+            self.add(path, "differs from the configuration");
         }
     }
 
@@ -96,10 +98,10 @@ impl Violations {
             return;
         }
         if config.is_unknown() {
-            return self.add(path, "is a `dynamic` block with unknown content, but has a planned value");
+            return self.add(path, "is unknown in the configuration (a `dynamic` block), so it must stay unknown");
         }
         if planned.is_unknown() {
-            return self.add(path, "is planned to be unknown as a whole, but only its attributes can be unknown");
+            return self.add(path, "is unknown as a whole, but only its attributes can be unknown");
         }
         let block = &nested.block;
         match (nested.nesting, config, planned) {
@@ -108,7 +110,7 @@ impl Violations {
             }
             (Nesting::List, Cty::List(configs), Cty::List(planned)) => {
                 if configs.len() != planned.len() {
-                    return self.add(path, "is planned with a different number of blocks than configured");
+                    return self.add(path, "has a different number of blocks than the configuration");
                 }
                 let priors = if let Cty::List(priors) = prior { priors.as_slice() } else { &[] };
                 for (index, (config, planned)) in configs.iter().zip(planned).enumerate() {
@@ -118,20 +120,20 @@ impl Violations {
             }
             (Nesting::Map, Cty::Map(configs), Cty::Map(planned)) => {
                 if !configs.keys().eq(planned.keys()) {
-                    return self.add(path, "is planned with different labels than configured");
+                    return self.add(path, "has different labels than the configuration");
                 }
                 for (label, config) in configs {
                     let planned = planned.get(label).unwrap_or(&Cty::Null);
                     self.check_block_against_config(block, prior.get(label), config, planned, &path.clone().element(label));
                 }
             }
-            // Terraform cannot match the elements of sets either, and accepts them.
+            // Planned set elements cannot be matched to configured ones. Like Terraform, only check that no block is unknown as a whole.
             (Nesting::Set, Cty::List(_), Cty::List(planned)) => {
                 if planned.iter().any(Cty::is_unknown) {
-                    self.add(path, "is planned with a block that is unknown as a whole");
+                    self.add(path, "has a block that is unknown as a whole");
                 }
             }
-            _ => self.add(path, "is planned to be null instead of an empty collection"),
+            _ => self.add(path, "is null instead of an empty collection"),
         }
     }
 
@@ -260,7 +262,7 @@ fn satisfies(value: &Cty, refinement: &Refinement) -> bool {
     }
 }
 
-/// Returns the path of each unknown value.
+/// Returns the paths of the attributes and blocks that contain unknown values.
 fn unknown_paths(block: &Block, value: &Cty) -> Vec<Path> {
     let mut paths = Vec::new();
     unknown_in_block(block, value, &Path::root(), &mut paths);
@@ -268,13 +270,14 @@ fn unknown_paths(block: &Block, value: &Cty) -> Vec<Path> {
 }
 
 fn unknown_in_block(block: &Block, value: &Cty, path: &Path, paths: &mut Vec<Path>) {
-    for name in block.attributes.keys() {
-        unknown_in_value(value.get(name), &path.clone().attribute(name), paths);
-    }
+    let unknown = block.attributes.keys().filter(|name| !value.get(name).is_wholly_known());
+    paths.extend(unknown.map(|name| path.clone().attribute(name)));
     for (name, nested) in &block.blocks {
         let path = path.clone().attribute(name);
         match value.get(name) {
             Cty::Unknown(_) => paths.push(path),
+            // Terraform has no paths for elements of a set.
+            blocks if nested.nesting == Nesting::Set && !blocks.is_wholly_known() => paths.push(path),
             Cty::List(blocks) => {
                 for (index, value) in blocks.iter().enumerate() {
                     unknown_in_block(&nested.block, value, &path.clone().element(index), paths);
@@ -287,24 +290,6 @@ fn unknown_in_block(block: &Block, value: &Cty, path: &Path, paths: &mut Vec<Pat
             }
             value => unknown_in_block(&nested.block, value, &path, paths),
         }
-    }
-}
-
-fn unknown_in_value(value: &Cty, path: &Path, paths: &mut Vec<Path>) {
-    match value {
-        Cty::Unknown(_) => paths.push(path.clone()),
-        Cty::List(elements) => {
-            for (index, element) in elements.iter().enumerate() {
-                unknown_in_value(element, &path.clone().element(index), paths);
-            }
-        }
-        Cty::Map(entries) => {
-            for (key, entry) in entries {
-                unknown_in_value(entry, &path.clone().element(key), paths);
-            }
-        }
-        Cty::Dynamic(_, value) => unknown_in_value(value, path, paths),
-        Cty::Null | Cty::Bool(_) | Cty::Number(_) | Cty::String(_) => {}
     }
 }
 

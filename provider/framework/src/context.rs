@@ -27,7 +27,8 @@ impl Warnings {
     }
 }
 
-/// Locks the mutex and ignores poisoning: all values are replaced as a whole, so a panic cannot leave one half-written.
+/// Locks the mutex and ignores poisoning. Each caller does one simple operation, such as a push or an assignment, so a panic
+/// cannot leave the value half-written.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -52,8 +53,8 @@ impl ConfigureContext {
 /// The context of plans.
 pub struct PlanContext<P> {
     /// The result of [`Provider::configure`](crate::Provider::configure).
-    pub provider: Arc<P>,
-    /// Cancelled when the user interrupts Terraform. The operation's future is dropped at the same time.
+    pub provider_data: Arc<P>,
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The operation's own future is dropped.
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,
@@ -73,11 +74,11 @@ impl<P> PlanContext<P> {
     }
 }
 
-/// The context of reads and imports, and of data sources.
+/// The context of reads, imports, data sources and ephemeral resources.
 pub struct ReadContext<P> {
     /// The result of [`Provider::configure`](crate::Provider::configure).
-    pub provider: Arc<P>,
-    /// Cancelled when the user interrupts Terraform. The operation's future is dropped at the same time.
+    pub provider_data: Arc<P>,
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The operation's own future is dropped.
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,
@@ -94,8 +95,8 @@ impl<P> ReadContext<P> {
 /// The context of create, update and delete.
 pub struct ApplyContext<R: Resource + ?Sized> {
     /// The result of [`Provider::configure`](crate::Provider::configure).
-    pub provider: Arc<R::ProviderData>,
-    /// Cancelled when the user interrupts Terraform. The operation's future is dropped at the same time.
+    pub provider_data: Arc<R::ProviderData>,
+    /// Cancelled when the user interrupts Terraform. Use it to stop tasks that you spawn. The operation's own future is dropped.
     pub stop: CancellationToken,
     /// When the operation times out.
     pub deadline: Instant,

@@ -71,7 +71,7 @@ impl Cty {
         }
     }
 
-    /// Removes the refinements of unknown values, which do not count when values are compared.
+    /// Removes all refinements, so that `==` treats any two unknown values as equal.
     #[must_use]
     pub fn without_refinements(&self) -> Self {
         self.replace_unknown(&|| Self::unknown())

@@ -52,7 +52,7 @@ pub trait EphemeralResource: Send + Sync + 'static {
         }
     }
 
-    /// Closes the resource. Terraform also calls this after an interrupt, and OpenTofu waits for 10 seconds at most.
+    /// Closes the resource, also after an interrupt. Times out after 10 seconds, because OpenTofu does not wait longer.
     fn close(
         &self,
         cx: &ReadContext<Self::ProviderData>,

@@ -1,6 +1,6 @@
 //! Object-safe versions of [`Resource`](crate::Resource), [`DataSource`](crate::DataSource) and
-//! [`EphemeralResource`](crate::EphemeralResource). `service` calls them with untyped values; the modules decode those and call the
-//! provider's types.
+//! [`EphemeralResource`](crate::EphemeralResource). `service` calls them with `Cty` values. The adapters in the submodules decode
+//! the values and call the provider's implementations.
 
 pub(crate) mod data_source;
 pub(crate) mod ephemeral_resource;
@@ -23,7 +23,7 @@ pub(crate) const NOTHING_CHANGED: &str = "Nothing was changed. Try again.";
 
 /// What every operation needs.
 pub struct RequestContext<P> {
-    pub(crate) provider: Arc<P>,
+    pub(crate) provider_data: Arc<P>,
     /// Cancelled when the user interrupts Terraform.
     pub(crate) stop: CancellationToken,
     /// The type with the provider's prefix, for messages.

@@ -104,6 +104,8 @@
 //!
 //! # How a request is handled
 //!
+//! A request passes through these private modules:
+//!
 //! 1. `serve` accepts Terraform's connection.
 //! 2. `service` has the methods of the protocol. It finds the resource and decodes the values into `cty`, which has
 //!    Terraform's types.
@@ -158,7 +160,7 @@ pub use resource::{ReadResult, Resource};
 pub use serve::serve;
 pub use set::Set;
 pub use tf_provider_derive::{Model, Object};
-pub use timeouts::{DefaultTimeouts, Timeouts, format_duration, parse_duration};
+pub use timeouts::{DefaultTimeouts, Timeouts, format_duration, parse_duration, validate_duration};
 pub use tokio_util::sync::CancellationToken;
 pub use value::Value;
 

@@ -3,7 +3,7 @@
 /// How long the process runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lifetime {
-    /// Terraform has started it, and it ends with Terraform at the latest.
+    /// A Terraform command has started the process. The process does not outlive the command.
     OneCommand,
     /// A developer has started it with `--debug`. It serves one Terraform command after another, until the developer presses Ctrl-C.
     ManyCommands,

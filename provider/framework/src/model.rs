@@ -86,7 +86,7 @@ pub trait AttributeValue: Sized + Clone + Send + Sync + 'static {
 
 /// The type of a field that is an attribute: [`Value<T>`](crate::Value).
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` cannot be the type of an attribute's field",
+    message = "`{Self}` cannot be the type of an `#[attr]` field",
     note = "use `Value<{Self}>`, because an attribute can be null or unknown"
 )]
 pub trait AttributeField: Sized {
@@ -139,7 +139,7 @@ pub trait BlockValue: Sized + Clone + Send + Sync + 'static {
     /// Encodes the value.
     fn to_cty(&self) -> Cty;
 
-    /// Returns the value if there is no block. It depends on the [`Nesting`].
+    /// Returns the value that represents an omitted block. It depends on the [`Nesting`].
     fn absent() -> Value<Self>;
 
     /// Runs the validators of all known attributes and blocks.
@@ -153,7 +153,7 @@ pub(crate) fn decode<M: BlockValue>(value: Cty) -> Result<M, Diagnostics> {
 
 /// The type of a field that is a nested block: [`Value<T>`](crate::Value).
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` cannot be the type of a block's field",
+    message = "`{Self}` cannot be the type of a `#[block]` field",
     note = "use `Value<{Self}>`, because a block can be absent, or unknown if it is `dynamic`"
 )]
 pub trait BlockField: Sized {

@@ -121,8 +121,8 @@ fn collect_requires_replace(block: &Block, prior: &Cty, planned: &Cty, path: &Pa
 
 /// Returns whether a `requires_replace` value changes in a set of blocks.
 ///
-/// Pairs each prior block with a planned one that it can be updated to in place. Blocks that remain on one side only are added or
-/// removed. If blocks remain on both sides, one has changed into the other.
+/// Pairs prior and planned blocks that differ only by in-place changes. If only one side has unpaired blocks, they were added or
+/// removed. If both sides do, assumes that a `requires_replace` value changed.
 fn set_requires_replace(block: &Block, priors: &[Cty], planned: &[Cty]) -> bool {
     let is_in_place = |prior: &Cty, planned: &Cty| requires_replace(block, prior, planned).is_empty();
     let pairs = pair(priors, planned, is_in_place).iter().flatten().count();

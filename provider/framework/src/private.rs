@@ -1,7 +1,7 @@
 //! The format of private data, which Terraform stores for the provider without interpreting it.
 //!
-//! In a state it is `{"private": …}`. In a plan it is `{"private": …, "planned": …}`, because an apply receives the planned
-//! private data only. A placeholder plan has `{"private": …, "errors": …}`: see `erased::resource`.
+//! In a state it is `{"private": …}`. In a plan it is `{"private": …, "planned": …}`. The plan repeats `private`, because an apply
+//! receives the plan's data, not the state's. A placeholder plan has `{"private": …, "errors": …}`: see `erased::resource`.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -21,7 +21,7 @@ struct PlanData<'a, Private, Planned> {
 
 #[derive(Default, Serialize, Deserialize)]
 struct PlaceholderData {
-    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "null_as_some_if_valid", skip_serializing_if = "Option::is_none")]
     private: Option<Json>,
     #[serde(default)]
     errors: Vec<String>,
@@ -30,15 +30,15 @@ struct PlaceholderData {
 #[derive(Deserialize)]
 #[serde(bound = "Private: DeserializeOwned, Planned: DeserializeOwned")]
 struct Data<Private, Planned> {
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "null_as_some_if_valid")]
     private: Option<Private>,
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "null_as_some_if_valid")]
     planned: Option<Planned>,
 }
 
-/// Decodes a field that is present. Null becomes `Some` if it is a valid `T`, such as `()`. Otherwise it becomes `None`, for which
-/// earlier versions wrote null.
-fn present<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<Option<T>, D::Error> {
+/// Distinguishes a stored `()`, which is encoded as null, from a missing field. If `T` does not accept null, null becomes `None`: earlier
+/// versions of this crate encoded `None` that way.
+fn null_as_some_if_valid<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<Option<T>, D::Error> {
     let value = Option::<T>::deserialize(deserializer)?;
     Ok(value.or_else(|| serde_json::from_value(Json::Null).ok()))
 }

@@ -27,9 +27,10 @@ pub trait Resource: Send + Sync + 'static {
     const SCHEMA_VERSION: i64 = 0;
     /// Timeouts that apply if the configuration does not set its own.
     const TIMEOUTS: DefaultTimeouts;
-    /// Selects the advice in the error message of a create that did not complete. Terraform taints and replaces such a resource, and
-    /// by default the message says so. Set this if your [`Resource::delete`] keeps the unfinished resource and your
-    /// [`Resource::create`] finishes it. The message then says that the next apply resumes.
+    /// Whether the next apply resumes an incomplete create. This only changes the advice after an interrupt, a panic or a timeout.
+    ///
+    /// Terraform taints an incomplete resource, so the next apply calls [`Resource::delete`] and then [`Resource::create`]. To resume,
+    /// `delete` must keep the incomplete resource, and `create` must finish it.
     const RESUMES_CREATE: bool = false;
 
     /// The provider's [`ProviderData`](crate::Provider::ProviderData).

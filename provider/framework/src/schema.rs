@@ -156,7 +156,7 @@ impl NestedBlock {
         }
     }
 
-    /// Returns the value if there is no block of this name.
+    /// Returns the value that represents an omitted block: null, an empty collection, or an object with null attributes.
     pub fn absent(&self) -> Cty {
         match self.nesting {
             Nesting::Single => Cty::Null,

@@ -75,11 +75,11 @@ impl<P: Provider> Service<P> {
     }
 
     fn request_context(&self, type_name: &str) -> Result<RequestContext<P::ProviderData>, Diagnostics> {
-        let provider = lock(&self.provider_data).clone().ok_or_else(|| {
+        let provider_data = lock(&self.provider_data).clone().ok_or_else(|| {
             Diagnostic::error("The provider is not configured")
                 .detail(format!("Terraform requested `{type_name}` before it configured the provider."))
         })?;
-        Ok(RequestContext { provider, stop: lock(&self.stop).clone(), type_name: type_name.to_owned() })
+        Ok(RequestContext { provider_data, stop: lock(&self.stop).clone(), type_name: type_name.to_owned() })
     }
 
     /// In debug mode, replaces a cancelled `stop`, so that a Terraform command does not inherit the interrupt of the previous one.

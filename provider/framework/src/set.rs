@@ -6,8 +6,8 @@ use crate::value::Value;
 /// An unordered collection without duplicates. Unknown elements are kept even if they are equal, because their final
 /// values can differ.
 ///
-/// A set from Terraform also keeps equal elements that *contain* unknown values. [`Set::insert`] and `collect` cannot see those values
-/// and would merge the elements, so modify a planned set in place with [`Set::iter_mut`].
+/// Modify a planned set with [`Set::iter_mut`] instead of rebuilding it. Two elements that look equal can differ after the apply if they
+/// *contain* unknown values. Decoding keeps both, but [`Set::insert`] and `collect` merge them.
 #[derive(Clone, Debug)]
 pub struct Set<T>(Vec<Value<T>>);
 
@@ -23,7 +23,7 @@ impl<T: PartialEq> Set<T> {
         Self::default()
     }
 
-    /// Decodes the elements of a set, and keeps all that contain unknown values.
+    /// Decodes a set. Removes duplicates only among wholly known elements.
     pub(crate) fn decode<E>(elements: Vec<Cty>, decode: impl Fn(Cty) -> Result<Value<T>, E>) -> Result<Self, E> {
         let mut set = Self::new();
         for element in elements {

@@ -94,16 +94,22 @@ pub(crate) fn deadline_after(timeout: Duration) -> Instant {
     Instant::now() + timeout.min(MAX_TIMEOUT)
 }
 
-fn validate_duration(text: &str) -> Result<(), String> {
+/// Validates an attribute for [`parse_duration`].
+///
+/// # Errors
+///
+/// Returns the message for the user if the text is not such a duration.
+pub fn validate_duration(text: &str) -> Result<(), String> {
     match parse_duration(text) {
         Some(_) => Ok(()),
         None => Err(format!(
-            "`{text}` is not a duration. Use hours, minutes and seconds in this order, such as `30m`, `1h30m` or `90s`."
+            "`{text}` is not a duration between one second and 100 years. Use hours, minutes and seconds in this order, such as `30m`, `1h30m` or `90s`."
         )),
     }
 }
 
-/// Parses a duration such as `1h30m`: integers with the units `h`, `m` and `s`, each at most once and in this order.
+/// Parses a duration such as `1h30m`: integers with the units `h`, `m` and `s`, each at most once and in this order. Returns
+/// `None` for zero and for more than a century.
 pub fn parse_duration(text: &str) -> Option<Duration> {
     let mut rest = text;
     let mut seconds = 0u64;

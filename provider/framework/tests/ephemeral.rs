@@ -109,6 +109,7 @@ async fn results_contain_the_configured_values() {
     let opened = open(&mut client, &json!("change")).await;
     let diagnostics = format_diagnostics(&opened.diagnostics);
     assert!(diagnostics.starts_with("error at text: Provider returned an invalid ephemeral resource."), "{diagnostics}");
+    assert!(!client.directory.path().join("alpha").exists(), "the provider closes what Terraform never received");
 }
 
 #[tokio::test]

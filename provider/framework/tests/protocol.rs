@@ -140,6 +140,18 @@ async fn errors_of_discarded_plans_are_warnings() {
 }
 
 #[tokio::test]
+async fn errors_of_required_replacements_fail_with_the_replace_option() {
+    let mut client = Client::start_with(|command| {
+        command.env("TF_CLI_ARGS", "-replace=notes_note.a");
+    })
+    .await;
+    client.configure().await;
+    let State { state, private, .. } = client.create(&note(&json!({}))).await;
+    let planned = client.plan(&state, &note(&json!({ "text": "refuse to replace" })), &private).await;
+    assert_eq!(planned.diagnostics, "error at text: Refused.");
+}
+
+#[tokio::test]
 async fn failed_creates_return_the_last_checkpoint() {
     let mut client = Client::start_configured().await;
     let planned = client.plan(&Json::Null, &note(&json!({ "text": "fail" })), &[]).await;
@@ -196,8 +208,8 @@ async fn stop_requests_interrupt_operations_and_keep_their_checkpoint() {
     let response = State::new(tokio::time::timeout(TIMEOUT, apply).await.unwrap().unwrap());
     assert_eq!(
         response.diagnostics,
-        "error: Interrupted. Creating `notes_note` was interrupted. If the resource exists, it is tainted, and the next apply \
-         replaces it."
+        "error: Interrupted. Creating `notes_note` was interrupted. If the resource is in the state, it is tainted, and the next \
+         apply replaces it. Otherwise, check whether it was partly created."
     );
     // No operation starts after a stop request.
     let planned = client.plan(&Json::Null, &note(&json!({ "name": "beta" })), &[]).await;
@@ -213,8 +225,8 @@ async fn operations_time_out() {
     let failed = client.apply(&Json::Null, &planned).await;
     assert_eq!(
         failed.diagnostics,
-        "error: Timeout. Creating `notes_note` did not complete within 1s. If the resource exists, it is tainted, and \
-         the next apply replaces it. To allow more time, set `timeouts.create`."
+        "error: Timeout. Creating `notes_note` did not complete within 1s. If the resource is in the state, it is tainted, and \
+         the next apply replaces it. Otherwise, check whether it was partly created. To allow more time, set `timeouts.create`."
     );
     assert_eq!(failed.state["revision"], 1);
 }
@@ -229,8 +241,8 @@ async fn validates_known_values() {
         ),
         (
             json!({ "timeouts": { "create": "soon", "read": null, "update": null, "delete": null } }),
-            "error at timeouts.create: Invalid `timeouts.create`. `soon` is not a duration. Use hours, minutes and \
-             seconds in this order, such as `30m`, `1h30m` or `90s`.",
+            "error at timeouts.create: Invalid `timeouts.create`. `soon` is not a duration between one second and 100 years. \
+             Use hours, minutes and seconds in this order, such as `30m`, `1h30m` or `90s`.",
         ),
         (json!({ "text": "alpha" }), "error at text: `text` is equal to `name`."),
         (json!({ "name": UNKNOWN, "text": UNKNOWN, "reader": UNKNOWN, "subject": UNKNOWN }), ""),

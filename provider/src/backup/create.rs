@@ -15,7 +15,7 @@ use crate::ownership::{self, Decision, READY, UNFINISHED};
 pub(super) async fn create(cx: &ApplyContext<BackupResource>, plan: BackupModel) -> Result<BackupModel, Diagnostics> {
     let id = member_id(&plan)?;
     let connection =
-        cx.provider.connection_for(&id.to_string(), &id.region.cloud_region, &plan.environment, &plan.account_id).await?;
+        cx.provider_data.connection_for(&id.to_string(), &id.region.cloud_region, &plan.environment, &plan.account_id).await?;
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     let ownership_id = OwnershipId::random();

@@ -14,7 +14,7 @@ use crate::provider_data::ProviderData;
 /// An existing backup store for FoundationDB.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct BackupData {
-    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`, such as
+    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
     #[attr(required, validate = ids::check_member)]
     id: Value<String>,
@@ -82,14 +82,14 @@ impl DataSource for BackupDataSource {
     async fn read(&self, cx: &ReadContext<ProviderData>, config: BackupData) -> Result<BackupData, Diagnostics> {
         let id = MemberId::from_import(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-        cx.provider.check_environment(&id.to_string(), &id.region.environment, "`id`")?;
-        let connection = cx.provider.connection(&id.region.cloud_region).await?;
+        cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "`id`")?;
+        let connection = cx.provider_data.connection(&id.region.cloud_region).await?;
         let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error);
         let missing = || missing(&id, &connection);
         let scope = id.region.scope();
         let anchor = ownership::find(&*connection.cloud, ResourceKind::Backup, &scope, &id.name).await.map_err(failed)?;
         let anchor = anchor.ok_or_else(missing)?;
-        let backup = describe(&cx.provider, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
+        let backup = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
         Ok(BackupData {
             id: config.id,
             name: backup.name,

@@ -23,7 +23,7 @@ pub(super) async fn delete(
     }
     check_protection(prior)?;
     let connection =
-        cx.provider.connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
+        cx.provider_data.connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
     let cloud = &*connection.cloud;
     let summary = format!("Cannot delete backup store `{id}`");
     let force = prior.force_destroy.known() == Some(&true);

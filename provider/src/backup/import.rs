@@ -12,8 +12,8 @@ use crate::provider_data::{Connection, ProviderData};
 
 pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<BackupModel, Diagnostics> {
     let id = MemberId::from_import(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-    cx.provider.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
-    let connection = cx.provider.connection(&id.region.cloud_region).await?;
+    cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
+    let connection = cx.provider_data.connection(&id.region.cloud_region).await?;
 
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot import backup store `{id}`"), &error);
     let missing = || missing(&id, &connection);
@@ -21,7 +21,7 @@ pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<B
         .await
         .map_err(failed)?
         .ok_or_else(missing)?;
-    let state = describe(&cx.provider, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
+    let state = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
     Ok(BackupModel { claim: ownership_id.0.into(), ..state })
 }
 

@@ -51,7 +51,7 @@ pub(crate) struct BackupModel {
     #[attr(optional, validate = crate::tags::check)]
     pub(crate) tags: Value<BTreeMap<String, Value<String>>>,
 
-    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`, such as
+    /// ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup`.
     #[attr(computed)]
     pub(crate) id: Value<String>,

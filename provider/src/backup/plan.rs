@@ -24,11 +24,11 @@ pub(super) async fn create(
     config: &BackupModel,
     plan: &mut BackupModel,
 ) -> Result<ReplacementKey, Diagnostics> {
-    set_computed(&cx.provider, config, plan)?;
+    set_computed(&cx.provider_data, config, plan)?;
     for warning in config::retention_warnings(None, plan) {
         cx.warn(warning);
     }
-    plan.environment = cx.provider.environment().clone();
+    plan.environment = cx.provider_data.environment().clone();
     if plan.region_id.as_str().is_none() || plan.name.as_str().is_none() {
         return Ok(ReplacementKey::default());
     }
@@ -36,12 +36,12 @@ pub(super) async fn create(
     // The provider's `environment` can still be unknown.
     plan.environment = id.region.environment.as_str().into();
     plan.id = id.to_string().into();
-    cx.provider
+    cx.provider_data
         .check_environment(&id.to_string(), &id.region.environment, "`region_id`")
         .map_err(|error| error.at(path!("region_id")))?;
-    cx.provider.planned.add_create(ResourceKind::Backup, &id.to_string())?;
+    cx.provider_data.planned.add_create(ResourceKind::Backup, &id.to_string())?;
 
-    let Some(connection) = cx.provider.connection_if_known(&id.region.cloud_region).await? else {
+    let Some(connection) = cx.provider_data.connection_if_known(&id.region.cloud_region).await? else {
         return Ok(ReplacementKey::default());
     };
     plan.account_id = connection.account_id.as_str().into();
@@ -61,14 +61,14 @@ pub(super) fn update(
     plan: &mut BackupModel,
 ) -> Result<(), Diagnostics> {
     let id = prior.id.as_str().unwrap_or_default();
-    cx.provider.check_state_environment(id, &prior.environment)?;
+    cx.provider_data.check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
-    cx.provider.planned.add_state(prior.claim.as_str().unwrap_or_default());
+    cx.provider_data.planned.add_state(prior.claim.as_str().unwrap_or_default());
     let is_replaced = config.name != prior.name || config.region_id != prior.region_id;
     if is_replaced {
         check_protection(prior)?;
     }
-    set_computed(&cx.provider, config, plan)?;
+    set_computed(&cx.provider_data, config, plan)?;
     replica::keep_region_name(prior, plan);
     if prior.host.is_null() {
         plan.host = Value::unknown();

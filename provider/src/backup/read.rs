@@ -13,13 +13,13 @@ use crate::provider_data::ProviderData;
 pub(super) async fn read(cx: &ReadContext<ProviderData>, state: BackupModel) -> Result<Option<BackupModel>, Diagnostics> {
     let id = member_id(&state)?;
     let connection =
-        cx.provider.connection_for(&id.to_string(), &id.region.cloud_region, &state.environment, &state.account_id).await?;
+        cx.provider_data.connection_for(&id.to_string(), &id.region.cloud_region, &state.environment, &state.account_id).await?;
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error);
     let ownership_id = state.claim.as_str().unwrap_or_default();
     let anchor = connection.cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
     let Some(anchor) = ownership::find_owned(anchor.as_slice(), ownership_id) else { return Ok(None) };
     let Some(existing) = connection.cloud.read_backup(&anchor.id).await.map_err(failed)? else { return Ok(None) };
-    cx.provider.planned.add_state(ownership_id);
+    cx.provider_data.planned.add_state(ownership_id);
     let missing_tag = deletion_protection::drift(anchor, &state.deletion_protection);
     let state = BackupModel { deletion_protection: deletion_protection::refresh(anchor, &state.deletion_protection), ..state };
     let mut state = refreshed(&id, &state, &existing, ownership::status(anchor));

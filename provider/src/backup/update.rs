@@ -17,7 +17,7 @@ pub(super) async fn update(
 ) -> Result<BackupModel, Diagnostics> {
     let id = member_id(prior)?;
     let connection =
-        cx.provider.connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
+        cx.provider_data.connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
 

@@ -16,7 +16,7 @@ const RESERVED_SUFFIXES: &[&str] = &["-s3alias", "--ol-s3", "--x-s3", "--table-s
 pub(super) fn bucket(name: &str) -> Validation {
     let length = name.chars().count();
     if !(3..=63).contains(&length) {
-        return Err(format!("`{name}` has {length} characters. Use 3 to 63."));
+        return Err(format!("`{name}` has {length} characters, but a bucket name must have 3 to 63."));
     }
     if name.contains('.') {
         return Err(format!("`{name}` contains a dot, which does not work with TLS. Use hyphens."));

@@ -35,7 +35,7 @@ pub(super) async fn create(
     plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
     let planned = require_desired_nodes(&plan)?;
-    let region_context = RegionContext::open(&cx.provider, &plan.region_id).await?;
+    let region_context = RegionContext::open(&cx.provider_data, &plan.region_id).await?;
     check_network_overlap(&region_context, &plan)?;
     check_kubernetes(region_context.cloud.as_ref(), &plan).await?;
     let restore = Restore::open(region_context.cloud.as_ref(), &plan).await?;

@@ -20,7 +20,7 @@ use crate::values::{list_value, non_empty};
 /// An existing cluster and its health. Use it to refer to a cluster that another configuration manages, or in a `check` block.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ClusterData {
-    /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`, such as
+    /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.
     #[attr(required, validate = ids::check_member)]
     id: Value<String>,
@@ -82,16 +82,16 @@ pub(crate) struct ClusterData {
     /// CIDR blocks allowed to reach the Talos API.
     #[attr(computed)]
     talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// ID of the nodes' security group. On Docker, the name of the API load balancer's volume.
+    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the cluster.
     #[attr(computed)]
     security_group_id: Value<String>,
-    /// ID by which controllers know the cluster. Null without `cloud_integration`.
+    /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`. Null without `cloud_integration`.
     #[attr(computed)]
     cloud_cluster_id: Value<String>,
     /// URL of the issuer of service-account tokens. Null if pods cannot assume IAM roles.
     #[attr(computed)]
     oidc_issuer_url: Value<String>,
-    /// ARN of the issuer in IAM.
+    /// ARN of the cluster's IAM OIDC provider, for the trust policies of roles.
     #[attr(computed)]
     oidc_provider_arn: Value<String>,
     /// Nodes by name, such as `control-plane-0` or `general-0`.
@@ -126,7 +126,7 @@ impl DataSource for ClusterDataSource {
     async fn read(&self, cx: &ReadContext<ProviderData>, config: ClusterData) -> Result<ClusterData, Diagnostics> {
         let id = MemberId::from_import(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-        let cluster = ExistingCluster::read(&cx.provider, id, "`id`").await?;
+        let cluster = ExistingCluster::read(&cx.provider_data, id, "`id`").await?;
         let (health, ca) = match Box::pin(cluster.secrets()).await {
             Ok(secrets) => {
                 let health = Box::pin(Health::check(&cluster, &secrets)).await;

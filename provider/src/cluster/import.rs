@@ -41,8 +41,8 @@ use patches::{Sample, is_same_config};
 
 pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
     let id = MemberId::from_import(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-    cx.provider.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
-    let region_context = RegionContext::open(&cx.provider, &id.region.to_string().into()).await?;
+    cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
+    let region_context = RegionContext::open(&cx.provider_data, &id.region.to_string().into()).await?;
     let cloud = region_context.cloud.as_ref();
     let summary = format!("Cannot import cluster `{id}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));

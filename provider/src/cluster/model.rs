@@ -26,7 +26,7 @@ const DEFAULT_DRAIN_TIMEOUT: Duration = Duration::from_mins(15);
 /// one at a time.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ClusterModel {
-    /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`, such as
+    /// ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.
     #[attr(computed)]
     pub(crate) id: Value<String>,
@@ -89,7 +89,7 @@ pub(crate) struct ClusterModel {
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
     /// Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false` when the cluster is created or replaced.
-    /// If you remove the attribute later, the value in the state is kept.
+    /// Removing the attribute later does not change the setting.
     #[attr(optional, computed)]
     pub(crate) credentials_in_state: Value<bool>,
     /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles. Defaults to
@@ -106,8 +106,8 @@ pub(crate) struct ClusterModel {
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) control_plane_instance_profile: Value<String>,
     /// Name of an existing IAM instance profile for the workers. Defaults to one that the provider creates. If you change it, the nodes keep
-    /// running, except for those of spot and autoscaling pools, which are replaced. If such pools already exist, replace their `spot` and
-    /// `autoscaling` blocks with `count` and apply before you first set this attribute.
+    /// running, except for those of spot and autoscaling pools, which are replaced. While such pools exist, you cannot switch from
+    /// the provider's profile to your own.
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) worker_instance_profile: Value<String>,
     /// ARN of an IAM policy to use as the permissions boundary of the roles that the provider creates for the nodes.
@@ -123,7 +123,7 @@ pub(crate) struct ClusterModel {
     pub(crate) delete_volumes: Value<bool>,
     /// Maximum time to drain a node before it is rebooted, replaced or deleted. Pods that a PodDisruptionBudget protects can take that long.
     /// Defaults to `15m`.
-    #[attr(optional, validate = validators::duration)]
+    #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
     /// ARN of the service-linked role that Auto Scaling uses to launch the nodes of spot and autoscaling pools. Defaults to
     /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Not supported on Docker.
@@ -161,7 +161,7 @@ pub(crate) struct ClusterModel {
     /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine config defaults of this version.
     #[attr(computed)]
     pub(crate) config_contract: Value<String>,
-    /// ID of the nodes' security group. On Docker, the name of the API load balancer's volume.
+    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the cluster.
     #[attr(computed)]
     pub(crate) security_group_id: Value<String>,
     /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes to nodes are in `nodes`. Also
@@ -312,7 +312,8 @@ pub(crate) struct WorkerPool {
     /// unhealthy nodes in the whole cluster.
     #[attr(optional, validate = validators::max_unavailable)]
     pub(crate) max_unavailable: Value<i64>,
-    /// Kubernetes labels of the nodes, also reserved ones such as `node-role.kubernetes.io/worker`. They change without a reboot.
+    /// Kubernetes labels of the nodes, including reserved keys such as `node-role.kubernetes.io/worker`. Labels change without a reboot.
+    /// In spot and autoscaling pools, reserved keys are not allowed, and a change replaces the nodes.
     #[attr(optional, computed, validate = validators::labels)]
     pub(crate) labels: Value<BTreeMap<String, Value<String>>>,
     /// Kubernetes annotations of the nodes.

@@ -92,8 +92,8 @@ pub(super) async fn create(
     let contract = plan.canonical_talos_version().filter(|_| plan.restore_from.is_null());
     plan.config_contract = contract.map_or_else(Value::unknown, Value::from);
     plan.drift = Value::Known(Vec::new());
-    plan.tags_all = cx.provider.tags_all(&plan.tags);
-    plan.environment = cx.provider.environment().clone();
+    plan.tags_all = cx.provider_data.tags_all(&plan.tags);
+    plan.environment = cx.provider_data.environment().clone();
     plan_new_credentials(config, plan);
     let mut errors = Diagnostics::new();
     check_tags(plan, &mut errors);
@@ -117,17 +117,17 @@ pub(super) async fn create(
             check_ingress_targets(cx, cloud, None, plan, &with_groups(None, plan, planned));
         }
         check_groups(cx, None, plan, is_private, &mut errors).await?;
-        check_environment(&cx.provider, &region_id)?;
+        check_environment(&cx.provider_data, &region_id)?;
         if let Some(name) = plan.name.as_str() {
             let id = MemberId { region: region_id.clone(), name: name.to_owned() };
-            cx.provider.planned.add_create(ResourceKind::Cluster, &id.to_string())?;
+            cx.provider_data.planned.add_create(ResourceKind::Cluster, &id.to_string())?;
             // `id` stays unknown, so that ephemeral resources and data sources that refer to it wait until the cluster exists.
         }
         check_ingress(cx, &region_id, &Value::Null, plan).await?;
-        if let Some(network) = cx.provider.planned.network(&region_id) {
+        if let Some(network) = cx.provider_data.planned.network(&region_id) {
             check_overlap(plan, Some(&network.to_string()), &mut errors);
         }
-        if let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await? {
+        if let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? {
             plan.account_id = connection.account_id.as_str().into();
             check_new_cluster(cx, &connection, &region_id, plan, planned.as_ref(), &mut errors).await?;
             check_public_buckets(connection.cloud.as_ref(), config, plan, &mut errors).await;
@@ -164,14 +164,14 @@ pub(super) async fn update(
     plan: &mut ClusterModel,
 ) -> Result<(), Diagnostics> {
     plan.status = ownership::READY.into();
-    plan.tags_all = cx.provider.tags_all(&plan.tags);
+    plan.tags_all = cx.provider_data.tags_all(&plan.tags);
     let is_replaced = plan.name != prior.name
         || plan.region_id != prior.region_id
         || plan.pod_cidr != prior.pod_cidr
         || plan.service_cidr != prior.service_cidr;
     if is_replaced {
         // `read` does this too, but Terraform does not call it with `-refresh=false`.
-        cx.provider.planned.add_state(prior.claim.as_str().unwrap_or_default());
+        cx.provider_data.planned.add_state(prior.claim.as_str().unwrap_or_default());
         super::delete::check_protection(prior)?;
         super::volumes::warn_before_destroy(cx, prior).await;
         // Terraform then plans the create.
@@ -211,7 +211,7 @@ pub(super) async fn update(
     if renews_talosconfig && plan.talosconfig.is_known() {
         plan.talosconfig = Value::unknown();
     }
-    if let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await? {
+    if let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? {
         check_machine_types(cx, &connection, &region_id, Some(prior), plan, &planned, &mut errors).await?;
         warn_about_quota(cx, connection.cloud.as_ref(), Some(prior), plan, &planned).await;
         warn_about_addresses(cx, connection.cloud.as_ref(), &region_id, Some(prior), plan, &planned).await;

@@ -25,7 +25,7 @@ pub(super) async fn read(
 ) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
     let id = state.id.as_str().unwrap_or_default().to_owned();
     let region_id = parse_region_id(&state.region_id)?;
-    let connection = cx.provider.connection_for(&id, &region_id.cloud_region, &state.environment, &state.account_id).await?;
+    let connection = cx.provider_data.connection_for(&id, &region_id.cloud_region, &state.environment, &state.account_id).await?;
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot read cluster `{id}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
@@ -45,7 +45,7 @@ pub(super) async fn read(
         cx.warn(warning);
     }
     let private = restore_secrets(cloud, private, &machines).await;
-    cx.provider.planned.add_state(ownership_id);
+    cx.provider_data.planned.add_state(ownership_id);
 
     state.status = ownership::status(anchor).into();
     state.deletion_protection = deletion_protection::refresh(anchor, &state.deletion_protection);

@@ -37,7 +37,7 @@ pub(super) async fn update(
     mut plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
     let secrets = private.as_ref().and_then(|private| private.bundle.as_ref());
-    etcd_snapshots::change_bucket(&cx.provider, secrets, &prior, &plan).await?;
+    etcd_snapshots::change_bucket(&cx.provider_data, secrets, &prior, &plan).await?;
     // These settings do not concern the nodes. Users can change them even if etcd has lost its quorum.
     let with_planned_settings = ClusterModel {
         deletion_protection: plan.deletion_protection.clone(),
@@ -54,10 +54,10 @@ pub(super) async fn update(
     }
     let planned = require_desired_nodes(&plan)?;
     let region_id = parse_region_id(&plan.region_id)?;
-    if let Some(lost) = lost_quorum(&cx.provider, &prior, &region_id, secrets).await? {
+    if let Some(lost) = lost_quorum(&cx.provider_data, &prior, &region_id, secrets).await? {
         return Err(lost.error().into());
     }
-    let region_context = RegionContext::open(&cx.provider, &plan.region_id).await?;
+    let region_context = RegionContext::open(&cx.provider_data, &plan.region_id).await?;
     let name = plan.name.as_str().unwrap_or_default().to_owned();
     let cloud = region_context.cloud.as_ref();
     let summary = format!("Cannot update cluster `{name}`");
@@ -170,7 +170,7 @@ async fn update_protection(
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let region_id = parse_region_id(&prior.region_id)?;
     let id = prior.id.as_str().unwrap_or_default();
-    let connection = cx.provider.connection_for(id, &region_id.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection = cx.provider_data.connection_for(id, &region_id.cloud_region, &prior.environment, &prior.account_id).await?;
     let anchors = connection.cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
     let ownership_id = prior.claim.as_str().unwrap_or_default();
     let anchor = ownership::find_owned(&anchors, ownership_id).ok_or_else(|| modified_by_another_run(name))?;

@@ -64,15 +64,6 @@ pub(super) fn max_unavailable(count: &i64) -> Validation {
     if (1..=MAX_WORKERS).contains(count) { Ok(()) } else { Err(format!("Use 1 to {MAX_WORKERS} nodes, not {count}.")) }
 }
 
-pub(super) fn duration(text: &str) -> Validation {
-    match tf_provider::parse_duration(text) {
-        Some(_) => Ok(()),
-        None => {
-            Err(format!("`{text}` is not a duration. Use hours, minutes and seconds in this order, such as `30m` or `1h30m`."))
-        }
-    }
-}
-
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "the derive passes attributes by reference")]
 pub(super) fn max_surge(nodes: &i64) -> Validation {
     if (1..=100).contains(nodes) { Ok(()) } else { Err(format!("Use 1 to 100 nodes, not {nodes}.")) }

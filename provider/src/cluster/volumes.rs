@@ -15,7 +15,7 @@ pub(super) fn policy(state: &ClusterModel) -> VolumePolicy {
 pub(super) async fn warn_before_destroy(cx: &PlanContext<ProviderData>, prior: &ClusterModel) {
     let Ok(region_id) = parse_region_id(&prior.region_id) else { return };
     // The destroy reports errors of the connection.
-    let Ok(Some(connection)) = cx.provider.connection_if_known(&region_id.cloud_region).await else { return };
+    let Ok(Some(connection)) = cx.provider_data.connection_if_known(&region_id.cloud_region).await else { return };
     let (verb, next_step) = match policy(prior) {
         VolumePolicy::Retain => ("will be kept", "To delete them with the cluster, first set `delete_volumes = true` and apply."),
         VolumePolicy::Delete => {

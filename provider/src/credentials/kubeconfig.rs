@@ -49,7 +49,7 @@ impl EphemeralResource for KubeconfigResource {
     type Private = ();
 
     async fn open(&self, cx: &ReadContext<ProviderData>, mut config: Kubeconfig) -> OpenResult<Self> {
-        let issuer = Issuer::open(&cx.provider, config.cluster_id.as_str().unwrap_or_default(), "`cluster_id`").await?;
+        let issuer = Issuer::open(&cx.provider_data, config.cluster_id.as_str().unwrap_or_default(), "`cluster_id`").await?;
         let ttl = super::ttl(&config.ttl)?;
         let credentials = issuer.kubernetes(&strings(&config.groups).unwrap_or_default(), ttl)?;
         config.host = credentials.host.into();

@@ -36,7 +36,7 @@ impl EphemeralResource for TalosconfigResource {
     type Private = ();
 
     async fn open(&self, cx: &ReadContext<ProviderData>, mut config: Talosconfig) -> OpenResult<Self> {
-        let issuer = Issuer::open(&cx.provider, config.cluster_id.as_str().unwrap_or_default(), "`cluster_id`").await?;
+        let issuer = Issuer::open(&cx.provider_data, config.cluster_id.as_str().unwrap_or_default(), "`cluster_id`").await?;
         let ttl = super::ttl(&config.ttl)?;
         config.talosconfig = issuer.talosconfig(&strings(&config.roles).unwrap_or_default(), ttl)?.to_string().into();
         Ok((config, Lease::default()))

@@ -17,7 +17,7 @@ pub(crate) fn parse_ttl(text: &str) -> Result<time::Duration, String> {
     let ttl = parse_duration(text).filter(|ttl| (min..=max).contains(ttl));
     ttl.and_then(|ttl| time::Duration::try_from(ttl).ok()).ok_or_else(|| {
         format!(
-            "`{text}` is not a lifetime. Use a duration from `{}` to `{}`, such as `90m` or `1h30m`.",
+            "`{text}` is not a duration between `{}` and `{}`. Use the units `h`, `m` and `s`, such as `90m` or `1h30m`.",
             format_duration(min),
             format_duration(max)
         )
@@ -58,7 +58,7 @@ mod tests {
     #[test]
     fn lifetimes_are_between_a_minute_and_a_year() {
         assert_eq!(parse_ttl("90m"), Ok(time::Duration::minutes(90)));
-        insta::assert_snapshot!(parse_ttl("59s").unwrap_err(), @"`59s` is not a lifetime. Use a duration from `1m` to `8760h`, such as `90m` or `1h30m`.");
+        insta::assert_snapshot!(parse_ttl("59s").unwrap_err(), @"`59s` is not a duration between `1m` and `8760h`. Use the units `h`, `m` and `s`, such as `90m` or `1h30m`.");
         assert!(parse_ttl("8761h").is_err() && parse_ttl("1d").is_err());
     }
 

@@ -14,7 +14,8 @@ use crate::ownership::{self, Decision, READY, UNFINISHED};
 
 pub(super) async fn create(cx: &ApplyContext<RegionResource>, plan: RegionModel) -> Result<RegionModel, Diagnostics> {
     let id = region_id(&plan)?;
-    let connection = cx.provider.connection_for(&id.to_string(), &id.cloud_region, &plan.environment, &plan.account_id).await?;
+    let connection =
+        cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &plan.environment, &plan.account_id).await?;
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     let ownership_id = OwnershipId::random();

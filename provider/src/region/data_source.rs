@@ -99,13 +99,13 @@ impl DataSource for RegionDataSource {
     async fn read(&self, cx: &ReadContext<ProviderData>, config: RegionData) -> Result<RegionData, Diagnostics> {
         let id = RegionId::from_import(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-        cx.provider.check_environment(&id.to_string(), &id.environment, "`id`")?;
-        let connection = cx.provider.connection(&id.cloud_region).await?;
+        cx.provider_data.check_environment(&id.to_string(), &id.environment, "`id`")?;
+        let connection = cx.provider_data.connection(&id.cloud_region).await?;
         let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{id}`"), &error);
         let missing = || missing(&id, &connection);
         let anchor = ownership::find(&*connection.cloud, ResourceKind::Region, &id.scope(), &id.name).await.map_err(failed)?;
         let anchor = anchor.ok_or_else(missing)?;
-        let region = describe(&cx.provider, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
+        let region = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
         Ok(RegionData {
             id: config.id,
             name: region.name,

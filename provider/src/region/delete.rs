@@ -20,7 +20,8 @@ pub(super) async fn delete(
         tracing::info!(region = %id, "keeping the unfinished region for the create that follows");
         return Ok(());
     }
-    let connection = cx.provider.connection_for(&id.to_string(), &id.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection =
+        cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &prior.environment, &prior.account_id).await?;
     let cloud = &*connection.cloud;
     let summary = format!("Cannot delete region `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);

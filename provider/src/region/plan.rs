@@ -29,7 +29,7 @@ pub(super) async fn create(
     config: &RegionModel,
     plan: &mut RegionModel,
 ) -> Result<ReplacementKey, Diagnostics> {
-    set_computed(&cx.provider, config, plan);
+    set_computed(&cx.provider_data, config, plan);
     check_all(&plan.tags_all)?;
     for warning in config::warnings(None, plan) {
         cx.warn(warning);
@@ -43,7 +43,7 @@ pub(super) async fn create(
     if topology(plan) == Some(Topology::Public) {
         plan.nat_addresses = Value::Known(Vec::new());
     }
-    plan.environment = cx.provider.environment().clone();
+    plan.environment = cx.provider_data.environment().clone();
     let Some(cloud_region) = cloud_region(config)? else { return Ok(ReplacementKey::default()) };
     if config.provider_region.is_null() {
         plan.provider_region = cloud_region.provider_region.as_str().into();
@@ -53,14 +53,14 @@ pub(super) async fn create(
     };
     let id = RegionId { environment: environment.to_owned(), cloud_region, name: name.to_owned() };
     plan.id = id.to_string().into();
-    cx.provider.planned.add_create(ResourceKind::Region, &id.to_string())?;
+    cx.provider_data.planned.add_create(ResourceKind::Region, &id.to_string())?;
     if let Some(topology) = topology(plan) {
         let has_public_subnets = plan.network.known().is_none_or(|network| !network.public_subnet_ids.is_null());
-        cx.provider.planned.add_topology(&id, topology, has_public_subnets);
+        cx.provider_data.planned.add_topology(&id, topology, has_public_subnets);
     }
     let cidr_block = config.cidr_block.as_str().and_then(|text| cidr::parse(text).ok());
     if let Some(cidr_block) = cidr_block
-        && let Some((other, other_block)) = cx.provider.planned.add_network(&id, cidr_block)
+        && let Some((other, other_block)) = cx.provider_data.planned.add_network(&id, cidr_block)
     {
         return Err(Diagnostic::error("CIDR blocks overlap")
             .detail(format!(
@@ -72,7 +72,9 @@ pub(super) async fn create(
             .into());
     }
 
-    let Some(connection) = cx.provider.connection_if_known(&id.cloud_region).await? else { return Ok(ReplacementKey::default()) };
+    let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await? else {
+        return Ok(ReplacementKey::default());
+    };
     plan.account_id = connection.account_id.as_str().into();
     if config.network.is_null() {
         cloud::plan_zones(&connection, config, plan).await?;
@@ -81,7 +83,7 @@ pub(super) async fn create(
         cloud::plan_existing_network(cx, &connection, &id, plan).await?;
     }
     if let Some(zones) = strings(&plan.zones) {
-        cx.provider.planned.add_zones(&id, zones);
+        cx.provider_data.planned.add_zones(&id, zones);
     }
     let anchors = cloud::anchors(&connection).await?;
     if let Some(cidr_block) = cidr_block {
@@ -103,10 +105,10 @@ pub(super) async fn update(
     plan: &mut RegionModel,
 ) -> Result<(), Diagnostics> {
     let id = prior.id.as_str().unwrap_or_default();
-    cx.provider.check_state_environment(id, &prior.environment)?;
+    cx.provider_data.check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
-    cx.provider.planned.add_state(prior.claim.as_str().unwrap_or_default());
-    set_computed(&cx.provider, config, plan);
+    cx.provider_data.planned.add_state(prior.claim.as_str().unwrap_or_default());
+    set_computed(&cx.provider_data, config, plan);
     check_all(&plan.tags_all)?;
     for warning in config::warnings(Some(prior), plan) {
         cx.warn(warning);
@@ -123,7 +125,7 @@ pub(super) async fn update(
         cloud::check_unused(cx, prior, attribute).await?;
     } else if plan.dns != prior.dns
         && let Some(id) = region_id(prior).ok()
-        && let Some(connection) = cx.provider.connection_if_known(&id.cloud_region).await?
+        && let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await?
     {
         cloud::check_dns_zone(cx, &connection, plan).await;
     }

@@ -17,7 +17,8 @@ pub(super) async fn update(
     plan: RegionModel,
 ) -> Result<RegionModel, Diagnostics> {
     let id = region_id(prior)?;
-    let connection = cx.provider.connection_for(&id.to_string(), &id.cloud_region, &prior.environment, &prior.account_id).await?;
+    let connection =
+        cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &prior.environment, &prior.account_id).await?;
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     if plan.dns != prior.dns {

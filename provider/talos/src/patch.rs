@@ -52,7 +52,7 @@ pub enum ApplyError {
         document: String,
     },
     /// Two values of different types in a free-form field.
-    #[error("`{path}`: {patch} cannot be merged into {config}")]
+    #[error("`{path}`: the patch has {patch}, but the config has {config}. Use {config} in the patch.")]
     Mismatch {
         /// The location.
         path: String,

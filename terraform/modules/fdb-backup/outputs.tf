@@ -1,5 +1,5 @@
 output "id" {
-  description = "ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`."
+  description = "ID of the backup store: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`."
   value       = inferadb_fdb_backup.this.id
 }
 

@@ -1,5 +1,5 @@
 output "id" {
-  description = "ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION/NAME`."
+  description = "ID of the cluster: `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`."
   value       = inferadb_cluster.this.id
 }
 

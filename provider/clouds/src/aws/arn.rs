@@ -90,9 +90,9 @@ pub fn validate_kms_key(text: &str) -> Validation {
             Err(format!("`{text}` is an AWS managed key, which every role in the account can use. Use a customer managed key."))
         }
         Some(key) if key.starts_with("key/") || key.starts_with("alias/") => Ok(()),
-        _ => Err(format!(
-            "`{text}` is not the ARN of a KMS key. Use a value such as `arn:aws:kms:us-east-1:123456789012:key/ID`."
-        )),
+        _ => {
+            Err(format!("`{text}` is not the ARN of a KMS key. Use a value such as `arn:aws:kms:us-east-1:123456789012:key/ID`."))
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Account and partition of the credentials.
 
-use super::caches::Identity;
 use super::arn::Arn;
+use super::caches::Identity;
 use super::call::Api;
 use super::client::Aws;
 use super::missing_credentials;

@@ -44,6 +44,12 @@ fn plans_contain_the_configured_blocks() {
 }
 
 #[test]
+fn blocks_in_a_set_cannot_be_unknown_as_a_whole() {
+    let with_block = |block: Value<Nested>| Everything { set: Set::<Nested>::from_iter([block]).into(), ..Everything::default() };
+    assert_eq!(plan(&with_block(Value::Known(configured("a"))), None, &with_block(Value::unknown())), ["set"]);
+}
+
+#[test]
 fn results_contain_the_known_values_of_the_plan() {
     let planned = Everything {
         computed: Value::Unknown(Refinement::not_null().with_prefix("i-")),
@@ -75,4 +81,7 @@ fn states_have_no_unknown_values() {
     let nested = Nested { key: "b".into(), computed: Value::unknown() };
     let state = Everything { computed: Value::unknown(), list: vec![applied("a", "c"), nested].into(), ..Everything::default() };
     assert_eq!(unknown_paths(&Everything::schema(), &state.to_cty()), [path!("computed"), path!("list", [1], "computed")]);
+    let set: Set<Nested> = [Nested { key: "b".into(), computed: Value::unknown() }].into_iter().collect();
+    let state = Everything { set: set.into(), ..Everything::default() };
+    assert_eq!(unknown_paths(&Everything::schema(), &state.to_cty()), [path!("set")]);
 }

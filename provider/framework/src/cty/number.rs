@@ -3,13 +3,13 @@
 use std::cmp::Ordering;
 use std::fmt;
 
-/// A number of any precision. Equal numbers have the same variant, which is the first of these that fits. Each variant is one of
-/// the protocol's encodings.
+/// A number of any precision. Each variant is one of the protocol's encodings. A number always uses the first variant that can
+/// represent it, so equal numbers have the same variant.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Number {
     /// A 64-bit integer.
     Integer(i64),
-    /// The bits of a 64-bit float that equals the number and is printed as it, such as `0.5`.
+    /// The bits of a 64-bit float. Used only if it holds the number exactly and prints as the same digits: `0.5`, but not `0.1`.
     Float(u64),
     /// Any other number, as decimal digits without an exponent.
     Decimal(String),

@@ -51,7 +51,7 @@ impl<D: DataSource> ErasedDataSource<D::ProviderData> for DataSourceAdapter<D> {
                 stop: &request_cx.stop,
             };
             let cx = ReadContext {
-                provider: request_cx.provider,
+                provider_data: request_cx.provider_data,
                 stop: request_cx.stop.clone(),
                 deadline: runner.deadline(),
                 warnings: Warnings::default(),

@@ -1,6 +1,7 @@
 //! Decodes requests for an [`EphemeralResource`], runs it with its timeout, and encodes the result.
 
 use std::future::Future;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -50,15 +51,27 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
         config: Cty,
     ) -> BoxFuture<'_, OperationResult<(Cty, EncodedLease)>> {
         Box::pin(async move {
-            let call = Call::new(request_cx, "Opening", R::TIMEOUT);
+            let call = Call::new(&request_cx, "Opening", R::TIMEOUT, NOTHING_CHANGED);
             let open = async {
-                let with_defaults = plan::with_defaults(&self.block, &config);
-                let (model, lease) = self.resource.open(&call.cx, decode(with_defaults)?).await?;
-                let result = model.to_cty();
-                consistency::check_ephemeral(&self.block, &config, &result)?;
-                Ok((result, encode_lease(&lease)?))
+                let (model, lease) = self.resource.open(&call.cx, decode(plan::with_defaults(&self.block, &config))?).await?;
+                Ok((model.to_cty(), lease))
             };
-            match call.run(open).await {
+            let opened = match call.run(open).await {
+                Ok(((result, lease), mut diagnostics)) => {
+                    match consistency::check_ephemeral(&self.block, &config, &result).and_then(|()| encode_lease(&lease)) {
+                        Ok(encoded) => Ok(((result, encoded), diagnostics)),
+                        // Terraform does not close a resource that failed to open.
+                        Err(errors) => {
+                            let close = Call::close(request_cx);
+                            let (Ok(((), closed)) | Err(closed)) = close.run(self.resource.close(&close.cx, lease.private)).await;
+                            diagnostics.extend(errors.into_iter().chain(closed));
+                            Err(diagnostics)
+                        }
+                    }
+                }
+                Err(errors) => Err(errors),
+            };
+            match opened {
                 // An error would prevent the destroy, which may not need the data. Warn, and return null for the computed attributes.
                 Err(errors) if terraform_command::is_destroy() && !call.cx.stop.is_cancelled() => {
                     let without_data = plan::with_defaults(&self.block, &config);
@@ -75,7 +88,7 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
         private: Vec<u8>,
     ) -> BoxFuture<'_, OperationResult<EncodedLease>> {
         Box::pin(async move {
-            let call = Call::new(request_cx, "Renewing", R::TIMEOUT);
+            let call = Call::new(&request_cx, "Renewing", R::TIMEOUT, NOTHING_CHANGED);
             let renew = async { encode_lease(&self.resource.renew(&call.cx, decode_private(&private)?).await?) };
             call.run(renew).await
         })
@@ -83,9 +96,7 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
 
     fn close(&self, request_cx: RequestContext<R::ProviderData>, private: Vec<u8>) -> BoxFuture<'_, OperationResult<()>> {
         Box::pin(async move {
-            // After an interrupt, Terraform still closes what is open.
-            let request_cx = RequestContext { stop: CancellationToken::new(), ..request_cx };
-            let call = Call::new(request_cx, "Closing", CLOSE_TIMEOUT);
+            let call = Call::close(request_cx);
             let close = async {
                 // Nothing is open: `open` has turned an error into a warning.
                 if private.is_empty() {
@@ -102,21 +113,34 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
 struct Call<P> {
     description: String,
     timeout: Duration,
+    /// See [`Runner::advice`].
+    advice: &'static str,
     cx: ReadContext<P>,
 }
 
 impl<P> Call<P> {
-    fn new(request_cx: RequestContext<P>, verb: &str, timeout: Duration) -> Self {
-        let RequestContext { provider, stop, type_name } = request_cx;
-        let cx = ReadContext { provider, stop, deadline: deadline_after(timeout), warnings: Warnings::default() };
-        Self { description: format!("{verb} the ephemeral resource `{type_name}`"), timeout, cx }
+    fn new(request_cx: &RequestContext<P>, verb: &str, timeout: Duration, advice: &'static str) -> Self {
+        let RequestContext { provider_data, stop, type_name } = request_cx;
+        let cx = ReadContext {
+            provider_data: Arc::clone(provider_data),
+            stop: stop.clone(),
+            deadline: deadline_after(timeout),
+            warnings: Warnings::default(),
+        };
+        Self { description: format!("{verb} the ephemeral resource `{type_name}`"), timeout, advice, cx }
+    }
+
+    /// Returns a call that ignores interrupts, because Terraform still closes what is open after one.
+    fn close(request_cx: RequestContext<P>) -> Self {
+        let request_cx = RequestContext { stop: CancellationToken::new(), ..request_cx };
+        Self::new(&request_cx, "Closing", CLOSE_TIMEOUT, "It may still be open.")
     }
 
     /// Runs `future` with the timeout, and adds the warnings to its result.
     async fn run<T>(&self, future: impl Future<Output = Result<T, Diagnostics>>) -> OperationResult<T> {
         let runner = Runner {
             description: &self.description,
-            advice: NOTHING_CHANGED,
+            advice: self.advice,
             timeout_advice: None,
             timeout: self.timeout,
             stop: &self.cx.stop,

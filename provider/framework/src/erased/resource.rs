@@ -12,6 +12,7 @@ use crate::context::{ApplyContext, EncodedState, PlanContext, ReadContext, Warni
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::model::{BlockValue, decode};
+use crate::path::Path;
 use crate::resource::Resource;
 use crate::runner::Runner;
 use crate::schema::Block;
@@ -95,7 +96,7 @@ impl<R: Resource> ResourceAdapter<R> {
             description: &description,
             advice: NOTHING_CHANGED,
             timeout_advice: Some(if is_destroy {
-                "To allow more time, set `timeouts.read` and apply that first."
+                "This timeout comes from the state. To increase it, set `timeouts.read` and run an apply before you delete the resource."
             } else {
                 "To allow more time, set `timeouts.read`."
             }),
@@ -103,7 +104,7 @@ impl<R: Resource> ResourceAdapter<R> {
             stop: &request_cx.stop,
         };
         let cx = PlanContext {
-            provider: request_cx.provider,
+            provider_data: request_cx.provider_data,
             stop: request_cx.stop.clone(),
             deadline: runner.deadline(),
             warnings: Warnings::default(),
@@ -115,7 +116,7 @@ impl<R: Resource> ResourceAdapter<R> {
             Ok(response) => return PlanResponse { diagnostics, ..response },
             Err(errors) => errors,
         };
-        if let Some(placeholder) = self.placeholder_plan(&request_cx.type_name, &request, &errors) {
+        if let Some(placeholder) = self.placeholder_plan(&cx, &request_cx.type_name, &request, &errors) {
             diagnostics.extend(errors.into_warnings());
             return PlanResponse { diagnostics, ..placeholder };
         }
@@ -126,14 +127,21 @@ impl<R: Resource> ResourceAdapter<R> {
     /// Returns a placeholder for a plan that has failed, if Terraform is about to discard that plan: see `terraform_command`.
     ///
     /// The placeholder contains the errors. If Terraform applies it after all, the apply fails with them.
-    fn placeholder_plan(&self, type_name: &str, request: &PlanRequest, errors: &Diagnostics) -> Option<PlanResponse> {
+    fn placeholder_plan(
+        &self,
+        cx: &PlanContext<R::ProviderData>,
+        type_name: &str,
+        request: &PlanRequest,
+        errors: &Diagnostics,
+    ) -> Option<PlanResponse> {
         let PlanRequest { prior, config, .. } = request;
         if config.is_null() {
             return None;
         }
         let planned = plan::propose(&self.block, prior, config);
-        let requires_replace = if prior.is_null() { Vec::new() } else { plan::requires_replace(&self.block, prior, &planned) };
-        // `-replace` only excuses errors of in-place updates. Other errors can forbid the replacement, as deletion protection does.
+        let requires_replace = self.requires_replace(cx, prior, &planned);
+        // A destroy discards every plan that gets here. `-replace` discards only in-place updates, so errors of a create or of a
+        // required replacement stay errors, for example to enforce deletion protection.
         let is_in_place = !prior.is_null() && requires_replace.is_empty();
         let is_discarded = terraform_command::is_destroy() || (is_in_place && terraform_command::is_replacement_of(type_name));
         if !is_discarded {
@@ -163,20 +171,25 @@ impl<R: Resource> ResourceAdapter<R> {
         };
         let planned = plan.to_cty();
         consistency::check_plan(&self.block, prior, config, &planned)?;
-        let mut requires_replace = std::mem::take(&mut *lock(&cx.requires_replace));
-        if prior.is_null() {
-            requires_replace.clear();
-        } else {
-            requires_replace.extend(plan::requires_replace(&self.block, prior, &planned));
-            requires_replace.sort();
-            requires_replace.dedup();
-        }
+        let requires_replace = self.requires_replace(cx, prior, &planned);
         Ok(PlanResponse {
             planned,
             private: encode_private(&planned_private)?,
             requires_replace,
             diagnostics: Diagnostics::new(),
         })
+    }
+
+    /// Returns the paths whose changes replace the resource, according to the schema or to [`PlanContext::require_replace`].
+    fn requires_replace(&self, cx: &PlanContext<R::ProviderData>, prior: &Cty, planned: &Cty) -> Vec<Path> {
+        if prior.is_null() {
+            return Vec::new();
+        }
+        let mut paths = lock(&cx.requires_replace).clone();
+        paths.extend(plan::requires_replace(&self.block, prior, planned));
+        paths.sort();
+        paths.dedup();
+        paths
     }
 
     async fn run_apply(&self, request_cx: RequestContext<R::ProviderData>, request: ApplyRequest) -> StateResponse {
@@ -195,12 +208,14 @@ impl<R: Resource> ResourceAdapter<R> {
             Action::Delete => (
                 "Deleting",
                 Self::timeout(TimeoutKind::Delete, &request.prior),
-                "To allow more time, set `timeouts.delete` and apply that first.",
+                "This timeout comes from the state. To increase it, set `timeouts.delete` and run an apply before you delete the resource.",
             ),
         };
         let advice = match action {
-            Action::Create if !R::RESUMES_CREATE => "If the resource exists, it is tainted, and the next apply replaces it.",
-            _ => "The state contains all recorded progress. Run Terraform again to resume.",
+            Action::Create if !R::RESUMES_CREATE => {
+                "If the resource is in the state, it is tainted, and the next apply replaces it. Otherwise, check whether it was partly created."
+            }
+            _ => "Run Terraform again to resume.",
         };
         let runner = Runner {
             description: &format!("{verb} `{}`", request_cx.type_name),
@@ -210,7 +225,7 @@ impl<R: Resource> ResourceAdapter<R> {
             stop: &request_cx.stop,
         };
         let cx = ApplyContext::<R> {
-            provider: request_cx.provider,
+            provider_data: request_cx.provider_data,
             stop: request_cx.stop.clone(),
             deadline: runner.deadline(),
             warnings: Warnings::default(),
@@ -235,7 +250,8 @@ impl<R: Resource> ResourceAdapter<R> {
         let plan_errors = private::decode_errors(&request.private);
         if !plan_errors.is_empty() {
             let detail = format!(
-                "{}\n\nThis resource was not changed. Correct the cause, then apply without `-replace`.",
+                "{}\n\nThis resource was not changed. The plan showed the error as a warning, because `-replace` named another \
+                 resource of this type. Fix the error, then apply again.",
                 plan_errors.join("\n")
             );
             return Err(Diagnostic::error("The planned change is not possible").detail(detail).into());
@@ -264,13 +280,13 @@ impl<R: Resource> ResourceAdapter<R> {
         let runner = Runner {
             description: &description,
             advice: NOTHING_CHANGED,
-            // A refresh uses the timeout in the state, so a new one has to get there without a refresh.
-            timeout_advice: Some("To allow more time, set `timeouts.read` and apply that with `-refresh=false`."),
+            // A refresh uses the timeout in the state. To store a longer timeout, the apply must skip the refresh.
+            timeout_advice: Some("To allow more time, set `timeouts.read` and run an apply with `-refresh=false`."),
             timeout: Self::timeout(TimeoutKind::Read, &prior.state),
             stop: &request_cx.stop,
         };
         let cx = ReadContext {
-            provider: request_cx.provider,
+            provider_data: request_cx.provider_data,
             stop: request_cx.stop.clone(),
             deadline: runner.deadline(),
             warnings: Warnings::default(),
@@ -303,7 +319,7 @@ impl<R: Resource> ResourceAdapter<R> {
             stop: &request_cx.stop,
         };
         let cx = ReadContext {
-            provider: request_cx.provider,
+            provider_data: request_cx.provider_data,
             stop: request_cx.stop.clone(),
             deadline: runner.deadline(),
             warnings: Warnings::default(),

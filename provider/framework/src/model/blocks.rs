@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{BlockValue, Model, wrong_type};
+use super::{BlockField, BlockValue, Model, wrong_type};
 use crate::cty::Cty;
 use crate::diagnostics::{Diagnostic, Diagnostics};
 use crate::path::Path;
@@ -89,7 +89,8 @@ impl<M: Model> BlockValue for Set<M> {
     }
 
     fn to_cty(&self) -> Cty {
-        let mut blocks: Vec<Cty> = self.iter().filter_map(Value::known).map(BlockValue::to_cty).collect();
+        // A null block is an omitted one. Unknown blocks are kept, so that the check of the plan reports them.
+        let mut blocks: Vec<Cty> = self.iter().filter(|block| !block.is_null()).map(BlockField::write).collect();
         blocks.sort();
         Cty::List(blocks)
     }

@@ -61,7 +61,7 @@ fn unknown_blocks_stay_unknown() {
 }
 
 #[test]
-fn removed_blocks_do_not_replace_the_resource() {
+fn changed_attributes_require_replacement_but_removed_blocks_do_not() {
     let two = BTreeMap::from([("a".to_owned(), configured("1")), ("b".to_owned(), configured("2"))]);
     let one = BTreeMap::from([("a".to_owned(), configured("changed"))]);
     let prior = Everything { map: two.into(), ..Everything::default() }.to_cty();
@@ -129,7 +129,7 @@ fn unchanged_blocks_in_a_set_find_their_prior_blocks() {
 }
 
 #[test]
-fn blocks_in_a_set_replace_the_resource_only_if_a_marked_value_changes() {
+fn blocks_in_a_set_replace_the_resource_only_if_a_requires_replace_attribute_changes() {
     let listener = |port: i64, key: &str| Listener { port: port.into(), id: Value::Null, certificate: configured(key).into() };
     let paths = |planned: Cty| requires_replace(&Server::schema(), &server([listener(1, "a"), listener(2, "b")]), &planned);
     assert_eq!(paths(server([listener(1, "a"), listener(2, "changed")])), [path!("listener")]);

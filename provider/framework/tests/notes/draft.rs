@@ -35,7 +35,7 @@ impl EphemeralResource for DraftResource {
     type Private = Private;
 
     async fn open(&self, cx: &ReadContext<Directory>, mut config: Draft) -> OpenResult<Self> {
-        let path = cx.provider.file(&config.name);
+        let path = cx.provider_data.file(&config.name);
         let text = config.text.as_str().unwrap_or_default();
         tokio::fs::write(&path, text).await.map_err(|error| io_error("Cannot write the draft", &error))?;
         match text {

@@ -1,5 +1,6 @@
 //! The resource `notes_note`. The start of a note's text makes it misbehave: `panic`, `hang` and `fail` do so after the note
-//! is written, `keep` prevents its deletion, and `refuse` fails the plan of an update.
+//! is written, `keep` prevents its deletion, and `refuse` fails the plan of an update. `replace` anywhere in the text requires a
+//! replacement.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,7 +33,7 @@ impl NoteResource {
         private: Private,
     ) -> Result<(Note, Private), Diagnostics> {
         let text = note.text.as_str().unwrap_or_default().to_owned();
-        let file = cx.provider.file(&note.name);
+        let file = cx.provider_data.file(&note.name);
         note.id = file.display().to_string().into();
         note.revision = revision.into();
         note.lines = Value::Known(
@@ -93,7 +94,7 @@ impl Resource for NoteResource {
         plan: &mut Note,
     ) -> Result<PlannedPrivate, Diagnostics> {
         if config.name.is_known() {
-            plan.id = cx.provider.file(&config.name).display().to_string().into();
+            plan.id = cx.provider_data.file(&config.name).display().to_string().into();
         }
         Ok(PlannedPrivate { planned_by: "create".to_owned() })
     }
@@ -106,6 +107,9 @@ impl Resource for NoteResource {
         _config: &Note,
         plan: &mut Note,
     ) -> Result<PlannedPrivate, Diagnostics> {
+        if plan.text.as_str().is_some_and(|text| text.contains("replace")) {
+            cx.require_replace(path!("text"));
+        }
         if plan.text.as_str().is_some_and(|text| text.starts_with("refuse")) {
             return Err(Diagnostic::error("Refused").at(path!("text")).into());
         }
@@ -146,7 +150,7 @@ impl Resource for NoteResource {
     }
 
     async fn read(&self, cx: &ReadContext<Directory>, private: Option<Private>, mut state: Note) -> ReadResult<Self> {
-        match tokio::fs::read_to_string(cx.provider.file(&state.name)).await {
+        match tokio::fs::read_to_string(cx.provider_data.file(&state.name)).await {
             Ok(text) => {
                 state.text = text.into();
                 Ok(Some((state, private)))
@@ -180,7 +184,7 @@ impl Resource for NoteResource {
                 .detail(format!("Planned by {}.", planned_private.planned_by))
                 .into());
         }
-        let file = cx.provider.file(&prior.name);
+        let file = cx.provider_data.file(&prior.name);
         tokio::fs::remove_file(&file)
             .await
             .map_err(|error| Diagnostic::error("Cannot delete the note").detail(format!("`{}`: {error}.", file.display())).into())
@@ -188,7 +192,7 @@ impl Resource for NoteResource {
 
     async fn import(&self, cx: &ReadContext<Directory>, id: &str) -> Result<(Note, Option<Private>), Diagnostics> {
         let name = Value::from(id);
-        let file = cx.provider.file(&name);
+        let file = cx.provider_data.file(&name);
         let text = tokio::fs::read_to_string(&file)
             .await
             .map_err(|_| Diagnostic::error("Note not found").detail(format!("`{}` does not exist.", file.display())))?;

@@ -62,7 +62,7 @@ impl DataSource for CountDataSource {
 
     async fn read(&self, cx: &ReadContext<Directory>, mut config: Count) -> Result<Count, Diagnostics> {
         let cannot_list = |error: std::io::Error| Diagnostic::error("Cannot list the notes").detail(format!("{error}."));
-        let mut entries = tokio::fs::read_dir(&cx.provider.0).await.map_err(cannot_list)?;
+        let mut entries = tokio::fs::read_dir(&cx.provider_data.0).await.map_err(cannot_list)?;
         let mut number = 0;
         while let Some(entry) = entries.next_entry().await.map_err(cannot_list)? {
             let prefix = config.prefix.as_str().unwrap_or_default();

@@ -16,7 +16,7 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
         diagnostics.push(
             Diagnostic::error("Objects would be deleted before they are archived")
                 .detail(format!(
-                    "`archive_after_days` ({archive}) must be less than `retention_days` ({retention}). Decrease it, or remove it."
+                    "`archive_after_days` ({archive}) must be less than `retention_days` ({retention}). Decrease or remove `archive_after_days`."
                 ))
                 .at(path!("archive_after_days")),
         );
@@ -136,7 +136,7 @@ mod tests {
             diagnostics.to_string()
         };
         assert_eq!(check(&model(Some(7), Some(8))), "");
-        insta::assert_snapshot!(check(&model(Some(30), Some(30))), @"archive_after_days: Objects would be deleted before they are archived: `archive_after_days` (30) must be less than `retention_days` (30). Decrease it, or remove it.");
+        insta::assert_snapshot!(check(&model(Some(30), Some(30))), @"archive_after_days: Objects would be deleted before they are archived: `archive_after_days` (30) must be less than `retention_days` (30). Decrease or remove `archive_after_days`.");
         let replica = |region: &str| BackupModel {
             replica: Value::Known(Replica {
                 provider_region: region.into(),
@@ -147,6 +147,6 @@ mod tests {
         };
         assert_eq!(check(&replica("sfo1")), "");
         insta::assert_snapshot!(check(&replica("nyc1")), @"replica.provider_region: The replica is in the same region as the bucket: Both are in `us-east-1`. Choose another region for the replica.");
-        insta::assert_snapshot!(check(&replica("mars")), @"replica.provider_region: Invalid `replica.provider_region`: `mars` is not a known region of `aws`. Use the cloud's name of a region, such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2).");
+        insta::assert_snapshot!(check(&replica("mars")), @"replica.provider_region: Invalid `replica.provider_region`: `mars` is not a known region of `aws`. Use a region such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2).");
     }
 }

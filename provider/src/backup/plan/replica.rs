@@ -113,8 +113,8 @@ fn new_replica_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
     Some(
         Diagnostic::warning("The replica does not get existing objects")
             .detail(format!(
-                "Only objects that are written from now on are replicated. To restore from the replica, start a new backup after the \
-                 apply, or copy the objects of bucket `{name}` to it, for example with S3 Batch Replication."
+                "Only new objects are replicated, so the replica will not have a complete backup. After the apply, start a new backup, \
+                 or copy the objects of bucket `{name}` to the replica, for example with S3 Batch Replication."
             ))
             .at(path!("replica")),
     )
@@ -125,8 +125,8 @@ fn kept_bucket_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
     let name = prior.name.as_str().unwrap_or_default();
     let change = match (&plan.replica, location(plan)) {
         (Value::Null, _) => {
-            let role = prior.replication_role.as_str().map_or_else(String::new, |role| format!(" and the role `{role}`"));
-            format!("The apply deletes the replication rule of bucket `{name}`{role}. New objects are no longer replicated.")
+            let role = prior.replication_role.as_str().map_or_else(String::new, |role| format!("the role `{role}` and "));
+            format!("The apply deletes {role}the replication rule of bucket `{name}`. New objects are no longer replicated.")
         }
         (_, Some((region, next))) => {
             format!("Bucket `{name}` will replicate to bucket `{next}` in `{region}`.")
@@ -137,9 +137,9 @@ fn kept_bucket_warning(prior: &BackupModel, plan: &BackupModel) -> Option<Diagno
         Diagnostic::warning(format!("Bucket `{bucket}` in `{region}` is kept"))
             .detail(format!(
                 "{change} `{bucket}` keeps its objects and is listed in `former_replicas`.\n\n\
-                 To use it again, set `provider_region = \"{region}\"` and `name = \"{bucket}\"` in the `replica` block. To remove it \
-                 now, empty and delete it in the cloud.\n\nIf you destroy the backup store later, that deletes `{bucket}` too. If the bucket \
-                 contains objects, first set `force_destroy = true` and apply."
+                 To replicate to `{bucket}` again, set `provider_region = \"{region}\"` and `name = \"{bucket}\"` in the `replica` block. To remove it \
+                 now, empty and delete it in the cloud.\n\nDestroying the backup store also deletes `{bucket}`. If any \
+                 bucket of the backup store contains objects, set `force_destroy = true` and apply before you destroy."
             ))
             .at(path!("replica")),
     )
@@ -172,18 +172,18 @@ mod tests {
     fn the_default_name_has_a_suffix() {
         assert_eq!(default_name(&"bucket".into()), Ok("bucket-replica".into()));
         assert_eq!(default_name(&Value::unknown()), Ok(Value::unknown()));
-        insta::assert_snapshot!(default_name(&"b".repeat(60).into()).unwrap_err(), @"replica.name: The default name of the replica is invalid: `bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb-replica` has 68 characters. Use 3 to 63. Set `name` in the `replica` block.");
+        insta::assert_snapshot!(default_name(&"b".repeat(60).into()).unwrap_err(), @"replica.name: The default name of the replica is invalid: `bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb-replica` has 68 characters, but a bucket name must have 3 to 63. Set `name` in the `replica` block.");
     }
 
     #[test]
     fn warns_that_the_bucket_of_a_removed_replica_is_kept() {
         let prior = with_replica("sfo1", "b-replica", &[]);
         insta::assert_snapshot!(kept_bucket_warning(&prior, &without_replica()).unwrap(), @r#"
-        replica: Bucket `b-replica` in `us-west-1` is kept: The apply deletes the replication rule of bucket `inferadb-prod-fdb-backup` and the role `arn:aws:iam::123456789012:role/r`. New objects are no longer replicated. `b-replica` keeps its objects and is listed in `former_replicas`.
+        replica: Bucket `b-replica` in `us-west-1` is kept: The apply deletes the role `arn:aws:iam::123456789012:role/r` and the replication rule of bucket `inferadb-prod-fdb-backup`. New objects are no longer replicated. `b-replica` keeps its objects and is listed in `former_replicas`.
 
-        To use it again, set `provider_region = "us-west-1"` and `name = "b-replica"` in the `replica` block. To remove it now, empty and delete it in the cloud.
+        To replicate to `b-replica` again, set `provider_region = "us-west-1"` and `name = "b-replica"` in the `replica` block. To remove it now, empty and delete it in the cloud.
 
-        If you destroy the backup store later, that deletes `b-replica` too. If the bucket contains objects, first set `force_destroy = true` and apply.
+        Destroying the backup store also deletes `b-replica`. If any bucket of the backup store contains objects, set `force_destroy = true` and apply before you destroy.
         "#);
         insta::assert_snapshot!(kept_bucket_warning(&prior, &with_replica("lon1", "c", &[])).unwrap().detail_text().split("\n\n").next().unwrap(), @"Bucket `inferadb-prod-fdb-backup` will replicate to bucket `c` in `eu-west-2`. `b-replica` keeps its objects and is listed in `former_replicas`.");
         assert_eq!(kept_bucket_warning(&without_replica(), &prior), None, "there was no replica");
@@ -192,7 +192,7 @@ mod tests {
     #[test]
     fn warns_that_a_new_replica_lacks_existing_objects() {
         let replica = with_replica("sfo1", "b-replica", &[]);
-        insta::assert_snapshot!(new_replica_warning(&without_replica(), &replica).unwrap(), @"replica: The replica does not get existing objects: Only objects that are written from now on are replicated. To restore from the replica, start a new backup after the apply, or copy the objects of bucket `inferadb-prod-fdb-backup` to it, for example with S3 Batch Replication.");
+        insta::assert_snapshot!(new_replica_warning(&without_replica(), &replica).unwrap(), @"replica: The replica does not get existing objects: Only new objects are replicated, so the replica will not have a complete backup. After the apply, start a new backup, or copy the objects of bucket `inferadb-prod-fdb-backup` to the replica, for example with S3 Batch Replication.");
         assert_eq!(new_replica_warning(&replica, &with_replica("us-west-1", "b-replica", &[])), None);
         assert_eq!(new_replica_warning(&replica, &without_replica()), None);
     }

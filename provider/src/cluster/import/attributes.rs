@@ -84,7 +84,7 @@ pub(super) async fn read(
         drain_timeout: Value::Null,
         autoscaling_role_arn: Value::Null,
         deletion_protection: Value::Null,
-        tags: cx.provider.without_default_tags(&cluster.user_tags()),
+        tags: cx.provider_data.without_default_tags(&cluster.user_tags()),
         tags_all: tags::refresh(&Value::Null, &cluster.user_tags()),
         status: ownership::READY.into(),
         claim: Value::Null,

@@ -16,7 +16,7 @@ const MIN_PRICE: f64 = 0.001;
 /// Spot Instances of a worker pool.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct Spot {
-    /// Number of nodes that are On-Demand Instances, spread over the zones. The other nodes are Spot Instances. Defaults to 0.
+    /// Number of nodes that are On-Demand Instances, spread over the zones. The other nodes are Spot Instances.
     #[attr(optional, default = 0, validate = validators::worker_count)]
     pub(crate) on_demand_base: Value<i64>,
     /// Instance types to choose from in addition to `machine_type`, such as `t3a.2xlarge`. With more types, AWS interrupts fewer nodes. They

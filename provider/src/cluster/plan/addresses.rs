@@ -49,9 +49,9 @@ async fn check_zones(
     region_id: &RegionId,
     nodes: &[DesiredNode],
 ) -> Result<(), clouds::Error> {
-    let free = if cx.provider.planned.zones(region_id).is_some() {
+    let free = if cx.provider_data.planned.zones(region_id).is_some() {
         // The same run creates the region.
-        cx.provider.planned.free_addresses(region_id)
+        cx.provider_data.planned.free_addresses(region_id)
     } else {
         let anchors = cloud.anchors(ResourceKind::Region).await?;
         let Some(anchor) = region_anchor(&anchors, &region_id.scope()) else { return Ok(()) };

@@ -35,7 +35,7 @@ pub(super) async fn check_new_cluster(
         check_machine_types(cx, connection, region_id, None, plan, planned, errors).await?;
     }
     // If the same run creates or replaces the region, its planned network was checked before.
-    if cx.provider.planned.network(region_id).is_none() {
+    if cx.provider_data.planned.network(region_id).is_none() {
         let regions = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
         let network = region_anchor(&regions, &region_id.scope()).and_then(|anchor| anchor.cidr).map(|cidr| cidr.to_string());
         if let Some(network) = &network {
@@ -50,7 +50,7 @@ pub(super) async fn check_new_cluster(
         _ => "This apply creates what is missing.".to_owned(),
     };
     let id = MemberId { region: region_id.clone(), name: name.to_owned() };
-    let is_in_own_state = decision.is_in_own_state(&cx.provider);
+    let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
     if let Some(warning) =
         ownership::existing_warning(&decision, &id.to_string(), &AdoptionOutcome::Resumes(outcome), is_in_own_state)
     {
@@ -87,13 +87,13 @@ pub(super) async fn check_ingress(
     plan: &ClusterModel,
 ) -> Result<(), Diagnostics> {
     let (Some(name), Some(enabled)) = (plan.name.as_str(), plan.ingress.known().copied()) else { return Ok(()) };
-    if let Some(other) = cx.provider.planned.add_ingress(region_id, name, enabled) {
+    if let Some(other) = cx.provider_data.planned.add_ingress(region_id, name, enabled) {
         return Err(ingress_in_use(region_id, &other).into());
     }
     if !enabled || prior.known() == Some(&true) {
         return Ok(());
     }
-    let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await? else { return Ok(()) };
+    let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? else { return Ok(()) };
     let cloud = connection.cloud.as_ref();
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot check which cluster has the region's ingress", &error);
     let regions = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
@@ -101,7 +101,7 @@ pub(super) async fn check_ingress(
     let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(()) };
     let clusters = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
     let others = clusters.iter().filter(|anchor| anchor.scope == region_id.scope() && anchor.name != name);
-    for other in others.filter(|anchor| !cx.provider.planned.disables_ingress(region_id, &anchor.name)) {
+    for other in others.filter(|anchor| !cx.provider_data.planned.disables_ingress(region_id, &anchor.name)) {
         let Some(cluster) = cloud.read_cluster(&other.id).await.map_err(failed)? else { continue };
         if cloud.import_details(&cluster, &region).await.map_err(failed)?.serves_ingress {
             return Err(ingress_in_use(region_id, &other.name).into());

@@ -28,7 +28,7 @@ pub(super) async fn plan_extensions(
     if config.schematic_id.is_known() {
         if let Some(prior) = same_schematic(plan) {
             plan.extensions = prior.extensions.clone();
-        } else if let (Some(id), Some(host)) = (config.schematic_id.as_str(), cx.provider.image_factory_if_known())
+        } else if let (Some(id), Some(host)) = (config.schematic_id.as_str(), cx.provider_data.image_factory_if_known())
             && cloud.is_some_and(|cloud| cloud.descriptor().talos_installer.is_some())
         {
             check_schematic(host, id).await?;
@@ -48,7 +48,7 @@ pub(super) async fn plan_extensions(
         None => None,
     };
     plan.schematic_id = Value::unknown();
-    let (Some(names), Some(installer), Some(host)) = (names, installer, cx.provider.image_factory_if_known()) else {
+    let (Some(names), Some(installer), Some(host)) = (names, installer, cx.provider_data.image_factory_if_known()) else {
         return Ok(());
     };
     let Some(version) = plan.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok()) else { return Ok(()) };

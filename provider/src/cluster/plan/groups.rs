@@ -138,7 +138,7 @@ pub(super) async fn check_groups(
         }
     }
     // Without a connection, the topology is unknown too.
-    let Some(connection) = cx.provider.connection_if_known(cloud_region).await? else { return Ok(()) };
+    let Some(connection) = cx.provider_data.connection_if_known(cloud_region).await? else { return Ok(()) };
     let cidrs = allowed_cidrs(&plan.kubernetes_api_allowed_cidrs);
     if !is_private && cidrs.is_some_and(|cidrs| !cidrs.iter().any(|cidr| cidr == ANYWHERE)) {
         errors.push(

@@ -22,7 +22,7 @@ pub(super) async fn check_configs(
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let connection = if plan.region_id.is_known() {
-        cx.provider.connection_if_known(&parse_region_id(&plan.region_id)?.cloud_region).await?
+        cx.provider_data.connection_if_known(&parse_region_id(&plan.region_id)?.cloud_region).await?
     } else {
         None
     };

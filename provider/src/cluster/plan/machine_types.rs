@@ -85,7 +85,7 @@ pub(super) async fn region_zones(
     connection: &Connection,
     region_id: &RegionId,
 ) -> Result<Option<Vec<String>>, Diagnostic> {
-    if let Some(zones) = cx.provider.planned.zones(region_id) {
+    if let Some(zones) = cx.provider_data.planned.zones(region_id) {
         return Ok(Some(zones));
     }
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot read the region's zones", &error);

@@ -59,10 +59,10 @@ pub(super) async fn plan_public_endpoint(
 
 /// Returns the topology of the planned or existing region, and whether it has subnets for public load balancers.
 async fn topology(cx: &PlanContext<ProviderData>, region_id: &RegionId) -> Result<Option<(Topology, bool)>, Diagnostics> {
-    if let Some(planned) = cx.provider.planned.topology(region_id) {
+    if let Some(planned) = cx.provider_data.planned.topology(region_id) {
         return Ok(Some(planned));
     }
-    let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await? else { return Ok(None) };
+    let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? else { return Ok(None) };
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{region_id}`"), &error);
     let regions = connection.cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
     let Some(anchor) = region_anchor(&regions, &region_id.scope()) else { return Ok(None) };

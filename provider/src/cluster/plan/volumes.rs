@@ -52,7 +52,7 @@ async fn group_zones(
         }
         let region_id = parse_region_id(&prior.region_id)?;
         if zones.is_empty()
-            && let Some(connection) = cx.provider.connection_if_known(&region_id.cloud_region).await?
+            && let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await?
         {
             zones = region_zones(cx, &connection, &region_id).await?.unwrap_or_default();
         }

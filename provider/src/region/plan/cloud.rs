@@ -25,7 +25,7 @@ pub(super) async fn check_unused(
     attribute: &str,
 ) -> Result<(), Diagnostics> {
     let id = region_id(prior)?;
-    let Some(connection) = cx.provider.connection_if_known(&id.cloud_region).await? else { return Ok(()) };
+    let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await? else { return Ok(()) };
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the resources in the region", &error);
     let members = members(&*connection.cloud, &id).await.map_err(failed)?;
     let Some(existing) = list_finished(&members) else { return Ok(()) };
@@ -97,10 +97,10 @@ pub(super) async fn plan_existing_network(
         .await
         .map_err(|error| diagnostics::read_error(&format!("Cannot read network `{}`", network.id), &error))?;
     if let Some(cidr_block) = check.cidr {
-        cx.provider.planned.add_existing_network(id, cidr_block);
+        cx.provider_data.planned.add_existing_network(id, cidr_block);
         plan.cidr_block = cidr_block.to_string().into();
     }
-    cx.provider.planned.add_free_addresses(id, check.free_addresses);
+    cx.provider_data.planned.add_free_addresses(id, check.free_addresses);
     let errors = check.problems.into_iter().map(|problem| {
         let attribute = match &problem.zone {
             Some(zone) if problem.in_public_subnet => path!("network", "public_subnet_ids", [zone]),
@@ -190,7 +190,7 @@ pub(super) async fn check_existing(
             outcome = adoption_outcome(plan, existing);
         }
     }
-    let is_in_own_state = decision.is_in_own_state(&cx.provider);
+    let is_in_own_state = decision.is_in_own_state(&cx.provider_data);
     if let Some(warning) = ownership::existing_warning(&decision, &id.to_string(), &outcome, is_in_own_state) {
         cx.warn(warning);
     }

@@ -193,7 +193,7 @@ pub(super) fn cloud_region(config: &RegionModel) -> Result<Option<CloudRegion>, 
             provider_type.descriptor().region(name).map_err(|problem| {
                 Diagnostic::error("Unknown cloud region")
                     .detail(format!(
-                        "`provider_region` is not set, so `name` must be a region of the cloud. {problem}\n\nTo keep the name, set \
+                        "`provider_region` is not set, so `name` selects the cloud region. {problem}\n\nTo keep this `name`, set \
                          `provider_region`."
                     ))
                     .at(path!("name"))
@@ -220,9 +220,9 @@ mod tests {
         assert_eq!(cloud_region(&region("blue", "lon1".into())).unwrap().unwrap().provider_region, "eu-west-2");
         assert_eq!(cloud_region(&region("blue", Value::unknown())), Ok(None));
         insta::assert_snapshot!(cloud_region(&region("blue", Value::Null)).unwrap_err(), @"
-        name: Unknown cloud region: `provider_region` is not set, so `name` must be a region of the cloud. `blue` is not a known region of `aws`. Use the cloud's name of a region, such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2).
+        name: Unknown cloud region: `provider_region` is not set, so `name` selects the cloud region. `blue` is not a known region of `aws`. Use a region such as `af-south-1`, or an alias: `nyc1` (us-east-1), `sfo1` (us-west-1), `lon1` (eu-west-2).
 
-        To keep the name, set `provider_region`.
+        To keep this `name`, set `provider_region`.
         ");
     }
 

@@ -73,8 +73,9 @@ pub(super) fn plan_update(
                 "Existing nodes cannot gain or lose their public addresses. To move from `{before}` to `{after}`:\n\n\
                  1. Restore `topology = \"{before}\"`. Add a second `inferadb_region` with `topology = \"{after}\"`, another \
                  `name` and `cidr_block`, and the same `provider_region`.\n\
-                 2. Create a cluster in it. With `restore_from`, it starts from a snapshot of the existing cluster.\n\
-                 3. Move the traffic, for example with the `dns` block. Then destroy the old cluster and this region."
+                 2. Create a cluster in it, and deploy your workloads.\n\
+                 3. Move the traffic, for example with the `dns` block. Then destroy the old cluster and this region.\n\n\
+                 To restore a snapshot with `restore_from` instead, destroy the old cluster first. The two must never run at the same time."
             ))
             .at(path!("topology"))
             .into());

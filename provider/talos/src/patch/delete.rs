@@ -123,8 +123,11 @@ impl Deletion {
                 FieldType::Map(inner) => FieldType::base(inner),
                 FieldType::Any => return None,
                 _ => {
-                    let path = self.path[..=index].join(".");
-                    return Some(self.problem(path, format!("the value at this path has no fields, so `{key}` does not exist")));
+                    let path = self.path[..index].join(".");
+                    return Some(self.problem(
+                        path,
+                        format!("this value is not a mapping, so it cannot have a field `{key}`. Correct the path."),
+                    ));
                 }
             };
         }

@@ -140,7 +140,7 @@ fn check(item: &Node, path: &Pointer, with_value: bool, version: &TalosVersion, 
             }
             FieldType::Any | FieldType::Format("arg") => return,
             _ => {
-                let message = format!("the value at this path has no fields, so `{part}` does not exist");
+                let message = format!("this value is not a mapping, so it cannot have a field `{part}`. Correct the path.");
                 problems.push(Problem { line, path: location, message });
                 return;
             }

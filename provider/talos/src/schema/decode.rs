@@ -127,7 +127,7 @@ impl<'p> Decoder<'p> {
             let message = if type_meta.api_version.is_empty() {
                 format!("the `{}` document has no `apiVersion`. Add `apiVersion: v1alpha1`.", type_meta.kind)
             } else {
-                format!("unknown `apiVersion` `{}` of `{}`. Use `v1alpha1`.", type_meta.api_version, type_meta.kind)
+                format!("`{}` has no version `{}`. Use `v1alpha1`.", type_meta.kind, type_meta.api_version)
             };
             self.problem(line("apiVersion"), "apiVersion", message);
             return None;

@@ -1,4 +1,4 @@
-//! Rules `producer` and `namespace`.
+//! Rules `duplicate-object` and `namespace`.
 
 use std::collections::BTreeSet;
 
@@ -85,7 +85,7 @@ fn find_unknown_namespaces<'c>(checker: &Checker<'c>, cluster: &'c Cluster) -> V
     for subject in local() {
         for (namespace, path) in required_namespaces(subject.object).filter(|(namespace, _)| !namespaces.contains(namespace)) {
             let message = format!(
-                "namespace `{namespace}` does not exist. Correct the name, add a Namespace, or add it to a `--vars` file if it exists only in the cluster."
+                "namespace `{namespace}` does not exist. Correct the name, or add a Namespace. If the object is created outside this repository, pass its manifest with `--vars FILE`."
             );
             violations.push(checker.violation(subject, &parse_path(path), message).strict());
         }

@@ -44,7 +44,7 @@ pub(crate) static RULES: &[Rule] = &[
         check: kustomization_files::find_mistakes,
     },
     Rule {
-        id: "producer",
+        id: "duplicate-object",
         requirement: "Kustomizations do not apply conflicting versions of an object. With `--strict`, only one Kustomization applies each object",
         is_strict: false,
         check: ownership::find_conflicts,

@@ -173,7 +173,7 @@ pub(super) fn print_skipped(clusters: &[Cluster]) {
         for applier in cluster.appliers() {
             let skipped = applier.outcome.as_ref().err().filter(|_| applier.is_skipped());
             let skipped = skipped.map(|why| ("not rendered", why));
-            for (state, why) in skipped.into_iter().chain(applier.gaps().iter().map(|gap| ("incomplete", gap))) {
+            for (state, why) in skipped.into_iter().chain(applier.gaps().iter().map(|gap| ("not fully rendered", gap))) {
                 let why = why.to_string();
                 let note = match notes.iter_mut().find(|note| (note.state, &note.why) == (state, &why)) {
                     Some(note) => note,

@@ -52,7 +52,7 @@ pub(super) fn combine(set: &Object, providers: &Providers) -> Result<Vec<Value>>
         };
         let Some(provider) = find(set, providers, name) else {
             return Err(Error::ResourceSet(format!(
-                "ResourceSetInputProvider `{}/{name}` does not exist. Correct `inputsFrom`, or add the provider to a `--vars` file if it exists only in the cluster.",
+                "ResourceSetInputProvider `{}/{name}` does not exist. Correct `inputsFrom`. If the object is created outside this repository, pass its manifest with `--vars FILE`.",
                 set.namespace()
             )));
         };

@@ -140,7 +140,7 @@ fn applied_twice(tree: &mut Tree, rng: &mut Rng) -> Expected {
     let document = rng.choose(&documents);
     let text: Vec<String> = tree.lines_of(&document, |_| true).into_iter().map(|location| location.text).collect();
     let name = text.iter().position(|line| line.starts_with("  name: ")).unwrap();
-    tree.append("flux/apps/base/engine/service.yaml", &text.join("\n")).below(name).expect_finding("producer")
+    tree.append("flux/apps/base/engine/service.yaml", &text.join("\n")).below(name).expect_finding("duplicate-object")
 }
 
 fn no_namespace(tree: &mut Tree, rng: &mut Rng) -> Expected {

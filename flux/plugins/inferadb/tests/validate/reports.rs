@@ -48,7 +48,7 @@ fn waives_findings_that_have_a_reason() {
 fn writes_findings_in_each_format() {
     let repo = repo();
     repo.write("apps/all.yaml", &APPS.replace("priorityClassName: high", "priorityClassName: hihg"));
-    let message = "PriorityClass `hihg` does not exist. Correct the name, or add the object to a `--vars` file if it exists only in the cluster.";
+    let message = "PriorityClass `hihg` does not exist. Correct the name. If the object is created outside this repository, pass its manifest with `--vars FILE`.";
     assert_eq!(
         validate(&repo, &[]).out,
         format!("apps/all.yaml:11: priority-class: Deployment.apps web/web: {message} [one, two]\n")

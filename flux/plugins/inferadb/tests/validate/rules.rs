@@ -99,7 +99,7 @@ fn reports_each_mistake_at_its_line() {
             apps,
             "apiVersion: v1\nkind: PersistentVolumeClaim",
             "apiVersion: scheduling.k8s.io/v1\nkind: PriorityClass\nmetadata:\n  name: high\n---\napiVersion: v1\nkind: PersistentVolumeClaim",
-            "producer",
+            "duplicate-object",
             "name: high\n---",
         ),
         (
@@ -160,10 +160,10 @@ fn reports_objects_that_two_kustomizations_apply() {
         let out = validate(&repo, &[]).out;
         let line = APPS.lines().count() + 5;
         let finding = format!(
-            "apps/all.yaml:{line}: producer: PriorityClass.scheduling.k8s.io high: applied by both Kustomization flux-system/infra and Kustomization flux-system/apps, which overwrite each other. Remove it from one of them. [one, two]\n"
+            "apps/all.yaml:{line}: duplicate-object: PriorityClass.scheduling.k8s.io high: applied by both Kustomization flux-system/infra and Kustomization flux-system/apps, which overwrite each other. Remove it from one of them. [one, two]\n"
         );
         assert_eq!(out.contains(&finding), is_reported, "{object}{spec}: {out}");
-        assert_eq!(out.contains("producer"), is_reported, "{object}{spec}: {out}");
+        assert_eq!(out.contains("duplicate-object"), is_reported, "{object}{spec}: {out}");
     }
 }
 
@@ -179,7 +179,7 @@ fn reports_namespaces_that_do_not_exist() {
         assert_eq!((ran.code, ran.out.as_str()), (0, ""), "{namespace}");
     }
     repo.write("apps/all.yaml", &config("other"));
-    let finding = "namespace: ConfigMap other/more: namespace `other` does not exist. Correct the name, add a Namespace, or add it to a `--vars` file";
+    let finding = "namespace: ConfigMap other/more: namespace `other` does not exist. Correct the name, or add a Namespace. If the object is created outside this repository, pass its manifest with `--vars FILE`.";
     assert!(validate(&repo, &[]).out.contains(finding));
     repo.write("other.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: other}\n");
     assert_eq!(validate(&repo, &["--vars", "other.yaml"]).out, "");

@@ -60,19 +60,19 @@ spec: {interval: 1h, url: \"oci://registry.example.com/charts/app\", ref: {tag: 
     assert_eq!(rules(&[]), [""; 0]);
     assert_eq!(
         rules(&["--strict", "--skip-rule", "secret"]),
-        ["deprecated-api", "namespace", "deprecated-api", "namespace", "producer"]
+        ["deprecated-api", "namespace", "deprecated-api", "duplicate-object", "namespace"]
     );
     // Secrets are often created by hand.
     let ran = repo.run(&["validate"]);
     assert_eq!((ran.code, ran.out.as_str()), (0, ""));
-    let note = "note: one: Kustomization flux-system/more is incomplete: Secret `flux-system/by-hand` is not in the repository, so its variables are set to";
+    let note = "note: one: Kustomization flux-system/more is not fully rendered: Secret `flux-system/by-hand` is not in the repository, so its variables are set to";
     assert!(ran.err.starts_with(note), "{}", ran.err);
     let finding =
         "secret: Kustomization.kustomize.toolkit.fluxcd.io flux-system/more: Secret `flux-system/by-hand` does not exist.";
     assert!(repo.run(&["validate", "--strict"]).out.contains(finding));
     // Flux applies one after the other, forever.
     repo.write("more/a.yaml", &shared.replace("1.2.3", "2.0.0"));
-    assert_eq!(rules(&[]), ["producer"]);
+    assert_eq!(rules(&[]), ["duplicate-object"]);
 }
 
 #[test]

@@ -64,7 +64,7 @@ fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
                     )
                 } else {
                     format!(
-                        "{kind} `{id}` does not exist. Correct the name, or add the object to a `--vars` file if it exists only in the cluster."
+                        "{kind} `{id}` does not exist. Correct the name. If the object is created outside this repository, pass its manifest with `--vars FILE`."
                     )
                 };
                 missing.push((reference_type, checker.violation(subject, &path, message)));
