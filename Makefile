@@ -80,10 +80,10 @@ export CHARTS_DIR         := $(CURDIR)/$(CHARTS)
 export NETWORK_ORACLE_CLI := $(CURDIR)/$(NETWORK_ORACLE)
 export CRD_ORACLE_CLI     := $(CURDIR)/$(CRD_ORACLE)
 
-.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance flux flux-network flux-full flux-full-tests flux-diff dr-drill release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
+.PHONY: help quickstart sandbox test bench bench-run fmt fmt-check build lint lint-rust lint-terraform lint-shell lint-words lint-dependencies unit test-aws test-docker test-kubernetes acceptance test-terraform flux flux-network flux-full flux-full-tests flux-diff dr-drill release sbom scan lint-workflows docs docs-check module-docs costs cilium cloud-schemas mirror tools tofu need-quickstart clean
 
 help: ## List these commands
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-14s %s\n", $$1, $$2 }'
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{ printf "  make %-15s %s\n", $$1, $$2 }'
 
 quickstart: need-quickstart ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it)
 	@echo "Building the provider and the sandbox. The first build takes a few minutes, most of them for AWS' SDK."
@@ -154,7 +154,11 @@ test-kubernetes: $(ETCD) $(KUBE_APISERVER) ## Run the drain tests against a real
 acceptance: tools ## Run the acceptance tests with Terraform and OpenTofu (TEST=name selects some)
 	$(CARGO_BUILD) --bins
 	@echo "Tests under \`kills\` stop Terraform or the provider at every call and take minutes each."
-	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance --test terraform_tree -- --test-threads=6 $(TEST)
+	scripts/with-docker.sh --or-without cargo test --locked --workspace --no-fail-fast --test acceptance -- --test-threads=6 $(TEST)
+
+test-terraform: tools ## Test the modules and environments in terraform/ (TEST=name selects some)
+	$(CARGO_BUILD) --bins
+	cargo test --locked --workspace --no-fail-fast --test terraform_tree -- --test-threads=3 $(TEST)
 
 flux: $(KUSTOMIZE) $(CHARTS) ## Build and validate all clusters in flux/
 	@scripts/need.sh rust

@@ -82,6 +82,8 @@ step 'formatting' make fmt-check
 ) >"$logs/tools.out" 2>&1 &
 tools=$!
 step 'build' make build || { wait $tools; summary; }
+# These tests need no Go program, so they run while Go is still building.
+step 'AWS tests' make test-aws
 printf '\n── Go tools\n'
 wait $tools && code=0 || code=$?
 cat "$logs/tools.out"
@@ -93,7 +95,7 @@ cat "$logs/tools.out"
   step 'other linters' make lint-terraform lint-shell lint-workflows lint-words lint-dependencies
   step 'flux tree' make flux
   step 'unit tests' make unit
-  step 'AWS tests' make test-aws
+  step 'Terraform tests' make test-terraform
 ) >"$logs/beside.out" 2>&1 &
 beside=$!
 step 'Docker tests' make test-docker
