@@ -87,8 +87,8 @@ fn detail(error: &Error, next_run: &str) -> String {
             );
             format!(
                 "{object} has {tag}. Another Terraform state or resource may manage it now, so the provider did not change it.\n\n\
-                 Run `terraform plan -refresh-only` to see what this state still manages. To manage the object here again, find the \
-                 Terraform resource that it belongs to. Remove that resource from any other state, and import it into this one."
+                 Run `terraform plan -refresh-only` to see what this state still manages. To manage the object here again, remove its \
+                 region, cluster or backup store from any other state, and import that into this one."
             )
         }
         Error::Timeout { object, awaited, seconds } => format!(
@@ -164,7 +164,7 @@ mod tests {
         insta::assert_snapshot!(detail(&error, APPLY_RESUMES), @r"
         network `vpc-1` has the ownership tag `abc`, which differs from the ownership ID in this state. Another Terraform state or resource may manage it now, so the provider did not change it.
 
-        Run `terraform plan -refresh-only` to see what this state still manages. To manage the object here again, find the Terraform resource that it belongs to. Remove that resource from any other state, and import it into this one.
+        Run `terraform plan -refresh-only` to see what this state still manages. To manage the object here again, remove its region, cluster or backup store from any other state, and import that into this one.
         ");
     }
 

@@ -173,7 +173,8 @@ fn how_to_manage(anchor: &AnchorResource, import_id: &str) -> String {
         "If the plan replaces this resource, the conflict comes from `create_before_destroy`: the new resource would have the same name \
          as the old one, which still exists. Remove `create_before_destroy` from this resource and from all resources that depend \
          on it, or choose another `name`.\n\n\
-         If the plan does not replace it, remove it from any other state and import it:\n\n    \
+         If the plan does not replace this resource, choose another `name`. Or, to manage the existing resource here, remove it \
+         from any other state and import it:\n\n    \
          terraform import {}.LABEL {import_id}",
         resource_type(anchor.kind)
     )
@@ -351,7 +352,7 @@ mod tests {
 
         If the plan replaces this resource, the conflict comes from `create_before_destroy`: the new resource would have the same name as the old one, which still exists. Remove `create_before_destroy` from this resource and from all resources that depend on it, or choose another `name`.
 
-        If the plan does not replace it, remove it from any other state and import it:
+        If the plan does not replace this resource, choose another `name`. Or, to manage the existing resource here, remove it from any other state and import it:
 
             terraform import inferadb_region.LABEL production/aws/us-east-1/nyc1
         ");
@@ -365,7 +366,7 @@ mod tests {
 
         If the plan replaces this resource, the conflict comes from `create_before_destroy`: the new resource would have the same name as the old one, which still exists. Remove `create_before_destroy` from this resource and from all resources that depend on it, or choose another `name`.
 
-        If the plan does not replace it, remove it from any other state and import it:
+        If the plan does not replace this resource, choose another `name`. Or, to manage the existing resource here, remove it from any other state and import it:
 
             terraform import inferadb_region.LABEL production/aws/us-east-1/nyc1
         ");

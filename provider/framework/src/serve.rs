@@ -40,8 +40,9 @@ const WINDOW_SIZE: u32 = 4 << 20;
 /// provider's full source address. `--debug` alone stands for `registry.terraform.io/NAME/NAME`.
 ///
 /// `terraform destroy` and `-replace` first create a normal plan and discard it, so the provider reports that plan's errors as warnings.
-/// With `-replace`, this applies only to in-place updates. With `--debug`, the provider cannot see Terraform's command line. To get the
-/// warnings, set `TF_CLI_ARGS=-destroy` or `TF_CLI_ARGS=-replace=TYPE.NAME` in the provider's environment.
+/// With `-replace`, this applies only to in-place updates. The provider detects these commands from Terraform's command line.
+/// A provider started with `--debug` cannot read it, so the errors stay errors, unless you set
+/// `TF_CLI_ARGS=-destroy` or `TF_CLI_ARGS=-replace=TYPE.NAME` in the provider's environment.
 pub async fn serve<P: Provider>(provider: P) -> ExitCode {
     logs::install(P::NAME, P::LOG_TARGETS, P::MUTED_LOG_TARGETS);
     panics::install_hook();

@@ -94,7 +94,7 @@ pub(crate) fn deadline_after(timeout: Duration) -> Instant {
     Instant::now() + timeout.min(MAX_TIMEOUT)
 }
 
-/// Validates an attribute for [`parse_duration`].
+/// Checks that [`parse_duration`] accepts the text. Use it as an attribute's `validate` function.
 ///
 /// # Errors
 ///
