@@ -75,7 +75,8 @@ pub(super) fn plan_update(
                  `name` and `cidr_block`, and the same `provider_region`.\n\
                  2. Create a cluster in it, and deploy your workloads.\n\
                  3. Move the traffic, for example with the `dns` block. Then destroy the old cluster and this region.\n\n\
-                 To keep the Kubernetes objects, follow \"Move to another topology or network\" in the guide \"Networks\" instead."
+                 To keep the Kubernetes objects, follow \"Move to another topology or network\" in the guide \
+                 \"Private and existing networks\" instead."
             ))
             .at(path!("topology"))
             .into());
