@@ -137,8 +137,11 @@ async fn a_private_region_changes_its_gateways_but_not_its_topology() {
     let world = World::start().await;
     let zones = "zones = [\"us-east-1a\", \"us-east-1b\"]";
     let workspace = world.workspace(Kind::Terraform, &region(&world, zones));
-    // The quota is five addresses.
-    world.run_boto3("for _ in range(4): boto3.client('ec2').allocate_address(Domain='vpc')").await;
+    // The quota is five addresses. EC2 lists new ones only after a delay.
+    let allocate = "ec2 = boto3.client('ec2')\n\
+                    for _ in range(4): ec2.allocate_address(Domain='vpc')\n\
+                    while len(ec2.describe_addresses()['Addresses']) < 4: time.sleep(0.1)";
+    world.run_boto3(allocate).await;
     workspace.plan().await.unwrap().has_changes().warns(&["needs 2 public IP addresses", "only 1", "EC2-VPC Elastic IPs"]);
     let release = "ec2 = boto3.client('ec2')\n\
                    for it in ec2.describe_addresses()['Addresses']: ec2.release_address(AllocationId=it['AllocationId'])";
