@@ -88,8 +88,9 @@ fn detail(error: &Error, next_run: &str) -> String {
             format!(
                 "{object} has {tag}. Another Terraform state or resource may manage it now, so the provider did not change it.\n\n\
                  Run `terraform plan -refresh-only` to see what this state still manages. The object belongs to an `inferadb_region`, \
-                 `inferadb_cluster` or `inferadb_fdb_backup`. To manage it here again, run `terraform state rm` for that resource in any \
-                 other state, then import the resource into this state."
+                 `inferadb_cluster` or `inferadb_fdb_backup`. To manage it here again, remove that resource from the other configuration, \
+                 and run `terraform state rm` there instead of applying. If this state still lists it, run `terraform state rm` here too. \
+                 Then import it here."
             )
         }
         Error::Timeout { object, awaited, seconds } => format!(
@@ -165,7 +166,7 @@ mod tests {
         insta::assert_snapshot!(detail(&error, APPLY_RESUMES), @r"
         network `vpc-1` has the ownership tag `abc`, which differs from the ownership ID in this state. Another Terraform state or resource may manage it now, so the provider did not change it.
 
-        Run `terraform plan -refresh-only` to see what this state still manages. The object belongs to an `inferadb_region`, `inferadb_cluster` or `inferadb_fdb_backup`. To manage it here again, run `terraform state rm` for that resource in any other state, then import the resource into this state.
+        Run `terraform plan -refresh-only` to see what this state still manages. The object belongs to an `inferadb_region`, `inferadb_cluster` or `inferadb_fdb_backup`. To manage it here again, remove that resource from the other configuration, and run `terraform state rm` there instead of applying. If this state still lists it, run `terraform state rm` here too. Then import it here.
         ");
     }
 

@@ -250,8 +250,8 @@ impl<R: Resource> ResourceAdapter<R> {
         let plan_errors = private::decode_errors(&request.private);
         if !plan_errors.is_empty() {
             let detail = format!(
-                "{}\n\nThis resource was not changed. The plan only warned, because replacing this resource would have avoided the \
-                 error, and Terraform does not tell the provider which resource `-replace` names. Fix the error above, then apply again.",
+                "{}\n\nThis resource was not changed. The plan showed this error as a warning, because the provider could not tell \
+                 whether `-replace` applied to this resource or to another of the same type. Fix the error above, then apply again.",
                 plan_errors.join("\n")
             );
             return Err(Diagnostic::error("The planned change is not possible").detail(detail).into());
