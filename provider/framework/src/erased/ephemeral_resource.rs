@@ -32,6 +32,30 @@ struct EphemeralResourceAdapter<R> {
     resource: R,
 }
 
+impl<R: EphemeralResource> EphemeralResourceAdapter<R> {
+    /// Opens the resource. Closes it again if the result is invalid, because Terraform does not close what failed to open.
+    async fn open_and_check(
+        &self,
+        request_cx: &RequestContext<R::ProviderData>,
+        config: &Cty,
+    ) -> OperationResult<(Cty, EncodedLease)> {
+        let call = Call::new(request_cx, "Opening", R::TIMEOUT, NOTHING_CHANGED);
+        let open = async {
+            let (model, lease) = self.resource.open(&call.cx, decode(plan::with_defaults(&self.block, config))?).await?;
+            Ok((model.to_cty(), lease))
+        };
+        let ((result, lease), mut diagnostics) = call.run(open).await?;
+        let errors = match consistency::check_ephemeral(&self.block, config, &result).and_then(|()| encode_lease(&lease)) {
+            Ok(encoded) => return Ok(((result, encoded), diagnostics)),
+            Err(errors) => errors,
+        };
+        let close = Call::close(request_cx);
+        let (Ok(((), closed)) | Err(closed)) = close.run(self.resource.close(&close.cx, lease.private)).await;
+        diagnostics.extend(errors.into_iter().chain(closed));
+        Err(diagnostics)
+    }
+}
+
 impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for EphemeralResourceAdapter<R> {
     fn name(&self) -> &'static str {
         R::NAME
@@ -51,29 +75,9 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
         config: Cty,
     ) -> BoxFuture<'_, OperationResult<(Cty, EncodedLease)>> {
         Box::pin(async move {
-            let call = Call::new(&request_cx, "Opening", R::TIMEOUT, NOTHING_CHANGED);
-            let open = async {
-                let (model, lease) = self.resource.open(&call.cx, decode(plan::with_defaults(&self.block, &config))?).await?;
-                Ok((model.to_cty(), lease))
-            };
-            let opened = match call.run(open).await {
-                Ok(((result, lease), mut diagnostics)) => {
-                    match consistency::check_ephemeral(&self.block, &config, &result).and_then(|()| encode_lease(&lease)) {
-                        Ok(encoded) => Ok(((result, encoded), diagnostics)),
-                        // Terraform does not close a resource that failed to open.
-                        Err(errors) => {
-                            let close = Call::close(request_cx);
-                            let (Ok(((), closed)) | Err(closed)) = close.run(self.resource.close(&close.cx, lease.private)).await;
-                            diagnostics.extend(errors.into_iter().chain(closed));
-                            Err(diagnostics)
-                        }
-                    }
-                }
-                Err(errors) => Err(errors),
-            };
-            match opened {
+            match self.open_and_check(&request_cx, &config).await {
                 // An error would prevent the destroy, which may not need the data. Warn, and return null for the computed attributes.
-                Err(errors) if terraform_command::is_destroy() && !call.cx.stop.is_cancelled() => {
+                Err(errors) if terraform_command::is_destroy() && !request_cx.stop.is_cancelled() => {
                     let without_data = plan::with_defaults(&self.block, &config);
                     Ok(((without_data, EncodedLease::default()), errors.into_warnings()))
                 }
@@ -96,7 +100,7 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
 
     fn close(&self, request_cx: RequestContext<R::ProviderData>, private: Vec<u8>) -> BoxFuture<'_, OperationResult<()>> {
         Box::pin(async move {
-            let call = Call::close(request_cx);
+            let call = Call::close(&request_cx);
             let close = async {
                 // Nothing is open: `open` has turned an error into a warning.
                 if private.is_empty() {
@@ -131,9 +135,10 @@ impl<P> Call<P> {
     }
 
     /// Returns a call that ignores interrupts, because Terraform still closes what is open after one.
-    fn close(request_cx: RequestContext<P>) -> Self {
-        let request_cx = RequestContext { stop: CancellationToken::new(), ..request_cx };
-        Self::new(&request_cx, "Closing", CLOSE_TIMEOUT, "It may still be open.")
+    fn close(request_cx: &RequestContext<P>) -> Self {
+        let mut call = Self::new(request_cx, "Closing", CLOSE_TIMEOUT, "It may still be open.");
+        call.cx.stop = CancellationToken::new();
+        call
     }
 
     /// Runs `future` with the timeout, and adds the warnings to its result.
