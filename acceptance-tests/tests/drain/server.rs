@@ -4,12 +4,12 @@ use std::fs;
 use std::net::Ipv4Addr;
 use std::sync::LazyLock;
 
-use api_server::ApiServer;
 use sandbox::kube_api::{KubeCluster, PORT, ServingIdentity, serve};
 use sandbox::ledger::Ledger;
 use talos::credentials;
 use talos::pki::CertificateAndKey;
 use talos::secrets::SecretsBundle;
+use test_support::api_server::ApiServer;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 /// The real server, which the tests share.

@@ -1,7 +1,7 @@
 //! The admission policies of clusters on AWS, in force in an API server.
 
-use api_server::wait_until;
 use serde_json::{Value, json};
+use test_support::api_server::wait_until;
 
 use crate::api::Api;
 use crate::dry_run::DryRun;

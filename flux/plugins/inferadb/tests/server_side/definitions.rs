@@ -4,9 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, Weak};
 
-use api_server::wait_until;
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use test_support::api_server::wait_until;
 
 use crate::api::Api;
 use crate::server::ApiServer;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use api_server::wait_until;
 use serde_json::{Value, json};
+use test_support::api_server::wait_until;
 
 use crate::api::Api;
 use crate::definitions::wait_until_served;

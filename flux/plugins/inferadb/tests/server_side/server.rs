@@ -15,7 +15,7 @@ use crate::support::built;
 /// A running API server. It stops when this is dropped.
 pub(crate) struct ApiServer {
     pub(crate) api: Api,
-    server: api_server::ApiServer,
+    server: test_support::api_server::ApiServer,
 }
 
 impl ApiServer {
@@ -31,7 +31,7 @@ impl ApiServer {
         let text = |name: &str| path(name).to_str().unwrap().to_owned();
         let options = [("admission-control-config-file", text("admission.json")), ("token-auth-file", text("tokens.csv"))];
         let options = options.each_ref().map(|(option, value)| (*option, value.as_str()));
-        let mut server = api_server::ApiServer::start(folder, &options);
+        let mut server = test_support::api_server::ApiServer::start(folder, &options);
 
         fs::write(server.folder().join("kubeconfig"), kubeconfig(&server.url(), &token).to_string()).unwrap();
         // The proxy authenticates requests.

@@ -1,20 +1,17 @@
 //! Starts a real Kubernetes API server with etcd, for tests. It has the settings of Talos, but no controllers and no nodes.
-//!
-//! `make .build/bin/kube-apiserver .build/bin/etcd` builds the programs.
-
-#![allow(clippy::missing_panics_doc, clippy::panic, clippy::unwrap_used, reason = "only for tests")]
 
 mod process;
 
 use std::fs;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use crate::process::Process;
+use self::process::Process;
+use crate::program;
 
 /// Names of the log files.
 const LOG: &str = "log";
@@ -34,13 +31,13 @@ impl ApiServer {
         let path = |name: &str| folder.path().join(name);
         let [store, peers, port] = free_ports();
         let (store, peers) = (format!("http://127.0.0.1:{store}"), format!("http://127.0.0.1:{peers}"));
-        let mut etcd = Command::new(built("ETCD_CLI", "etcd"));
+        let mut etcd = Command::new(program("etcd"));
         etcd.arg("--data-dir").arg(path("etcd")).args(["--unsafe-no-fsync", "--log-level", "warn"]);
         etcd.args(["--listen-client-urls", &store, "--advertise-client-urls", &store]);
         etcd.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
         etcd.args(["--initial-cluster", &format!("default={peers}")]);
 
-        let mut command = Command::new(built("KUBE_APISERVER_CLI", "kube-apiserver"));
+        let mut command = Command::new(program("kube-apiserver"));
         let mut set = |option: &str, value: &str| {
             command.arg(format!("--{option}={value}"));
         };
@@ -116,15 +113,6 @@ impl ApiServer {
         let logs = files.filter(|file| file.extension().is_some_and(|extension| extension == LOG));
         logs.map(|log| format!("\n{}:\n{}", log.display(), tail(&fs::read_to_string(&log).unwrap_or_default()))).collect()
     }
-}
-
-/// Returns the path of a program that the Makefile builds. An environment variable can name another one.
-fn built(variable: &str, name: &str) -> PathBuf {
-    let own = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build/bin").join(name);
-    let path = std::env::var_os(variable).map_or_else(own, PathBuf::from);
-    let path = path.canonicalize().unwrap_or(path);
-    assert!(path.is_file(), "{} is missing: run `make .build/bin/{name}`", path.display());
-    path
 }
 
 /// Repeats a check until it succeeds. `what` describes the result in the error message.
