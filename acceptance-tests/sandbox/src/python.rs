@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use tokio::process::Command;
 
+pub use self::fork_server::share_servers;
 pub use self::scripts::run_script;
 use crate::hash::hex;
 

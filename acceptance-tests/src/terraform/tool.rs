@@ -24,7 +24,7 @@ pub struct Tool {
 }
 
 impl Tool {
-    /// Finds a program: `$TERRAFORM` or `$TOFU`, the one that `make tofu` builds, or the one on `PATH`.
+    /// Finds a program: `$TERRAFORM` or `$TOFU`, the one that `cargo xtask tools tofu` provides, or the one on `PATH`.
     pub fn find(kind: Kind) -> Result<Self> {
         let program = match kind {
             Kind::Terraform => named_by("TERRAFORM").or_else(|| on_path("terraform")),
@@ -34,7 +34,7 @@ impl Tool {
             program: kind.program().to_owned(),
             hint: match kind {
                 Kind::Terraform => "see https://developer.hashicorp.com/terraform/install",
-                Kind::OpenTofu => "run `make tofu`",
+                Kind::OpenTofu => "run `cargo xtask tools tofu`",
             },
         })
     }

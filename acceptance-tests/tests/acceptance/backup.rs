@@ -1,11 +1,12 @@
 //! `inferadb_fdb_backup`.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use crate::configuration::Configuration;
-use crate::permissions::{BACKUPS, NETWORKS, allow_only, assert_calls_equal};
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::policies::{BACKUPS, NETWORKS, allow_only, assert_calls_equal};
+use crate::harness::world::World;
 
 const FIRST_BOUNDARY: &str = "arn:aws:iam::123456789012:policy/first";
 const SECOND_BOUNDARY: &str = "arn:aws:iam::123456789012:policy/second";
@@ -17,6 +18,7 @@ async fn boundary(world: &World, role_arn: &str) -> String {
     world.run_boto3(&format!("print({role}.get('PermissionsBoundary', {{}}).get('PermissionsBoundaryArn'))")).await
 }
 
+#[acceptance(smoke)]
 async fn creates_updates_and_destroys(kind: Kind) {
     let world = World::start().await;
     let with = |settings: &str, boundary: Option<&str>| {
@@ -56,16 +58,6 @@ async fn creates_updates_and_destroys(kind: Kind) {
     assert_calls_equal(&world, BACKUPS);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_updates_and_destroys_with_terraform() {
-    creates_updates_and_destroys(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_updates_and_destroys_with_opentofu() {
-    creates_updates_and_destroys(Kind::OpenTofu).await;
-}
-
 fn with_replica(world: &World, replica: &str) -> Configuration {
     Configuration::backup(world.cidr()).with(|it| it.backup = Some(replica.to_owned()))
 }
@@ -74,10 +66,10 @@ const NEAR: &str = "replica {\n    provider_region = \"us-west-1\"\n  }";
 const FAR: &str = "replica {\n    provider_region = \"eu-west-2\"\n  }";
 const FAR_BY_NAME: &str = "replica {\n    provider_region = \"eu-west-2\"\n    name            = \"inferadb-far\"\n  }";
 
-#[tokio::test(flavor = "multi_thread")]
-async fn keeps_the_bucket_of_a_removed_replica_until_the_destroy() {
+#[acceptance]
+async fn keeps_the_bucket_of_a_removed_replica_until_the_destroy(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &with_replica(&world, NEAR));
+    let workspace = world.workspace(kind, &with_replica(&world, NEAR));
     workspace.apply().await.unwrap().succeeds();
     let former = async || workspace.attributes("inferadb_fdb_backup.demo").await.unwrap()["former_replicas"].clone();
     assert_eq!(former().await, serde_json::json!([]));
@@ -118,10 +110,10 @@ async fn keeps_the_bucket_of_a_removed_replica_until_the_destroy() {
 }
 
 /// Makes each of these requests fail while the replica changes, and asserts that the next apply resumes the change.
-async fn resumes_after_each_error(to: &str, calls: &[(&str, &str)]) {
+async fn resumes_after_each_error(kind: Kind, to: &str, calls: &[(&str, &str)]) {
     let world = World::start().await;
     for (service, action) in calls {
-        let workspace = world.workspace(Kind::OpenTofu, &with_replica(&world, NEAR));
+        let workspace = world.workspace(kind, &with_replica(&world, NEAR));
         workspace.apply().await.unwrap().succeeds();
         workspace.write("main.tf", &with_replica(&world, to).hcl()).unwrap();
         let fault = Fault::Refuse { code: "NotToday".to_owned(), message: "the test has it so".to_owned() };
@@ -141,25 +133,25 @@ async fn resumes_after_each_error(to: &str, calls: &[(&str, &str)]) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_the_removal_of_a_replica() {
+#[acceptance]
+async fn resumes_the_removal_of_a_replica(kind: Kind) {
     let calls =
         [("s3", "DeleteBucketReplication"), ("iam", "DeleteRolePolicy"), ("iam", "DeleteRole"), ("s3", "PutBucketTagging")];
-    resumes_after_each_error("", &calls).await;
+    resumes_after_each_error(kind, "", &calls).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_the_change_of_a_replica() {
+#[acceptance]
+async fn resumes_the_change_of_a_replica(kind: Kind) {
     let calls = [("s3", "PutBucketTagging"), ("s3", "CreateBucket"), ("iam", "PutRolePolicy"), ("s3", "PutBucketReplication")];
-    resumes_after_each_error(FAR_BY_NAME, &calls).await;
+    resumes_after_each_error(kind, FAR_BY_NAME, &calls).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn warns_about_a_short_retention() {
+#[acceptance]
+async fn warns_about_a_short_retention(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::backup(world.cidr())
         .with(|it| it.backup = Some("archive_after_days = 7\n  retention_days = 30".to_owned()));
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.plan().await.unwrap().has_changes().warns(&["archive_after_days"]).warns(&["fdbbackup expire"]);
 }
 
@@ -168,11 +160,11 @@ async fn put_object(world: &World, bucket: &str) {
     world.run_boto3(&format!("boto3.client('s3').put_object(Bucket='{bucket}', Key='backup', Body=b'x')")).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn deletes_objects_only_with_force_destroy() {
+#[acceptance]
+async fn deletes_objects_only_with_force_destroy(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::backup(world.cidr());
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let bucket = world.inventory().await.of("bucket")[0].id.clone();
     put_object(&world, &bucket).await;
@@ -187,11 +179,11 @@ async fn deletes_objects_only_with_force_destroy() {
 }
 
 /// S3 only accepts the whole set of tags, and may not know a bucket everywhere yet.
-#[tokio::test(flavor = "multi_thread")]
-async fn keeps_all_tags_if_s3_does_not_show_them() {
+#[acceptance]
+async fn keeps_all_tags_if_s3_does_not_show_them(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::backup(world.cidr());
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let protected = configuration.clone().with(|it| it.backup = Some("deletion_protection = true".to_owned()));
     workspace.write("main.tf", &protected.hcl()).unwrap();

@@ -38,8 +38,7 @@ impl Drop for Cluster {
 }
 
 impl Cluster {
-    pub(crate) async fn start(name: &'static str) -> Self {
-        let server = Server::start().await;
+    pub(crate) async fn start(server: Server, name: &'static str) -> Self {
         let administrator = Server::administrator();
         let identity = Identity::new(server.authority.clone(), administrator.crt.clone(), administrator.key.clone());
         let kubernetes = KubernetesClient::new(&server.url, &identity).unwrap();

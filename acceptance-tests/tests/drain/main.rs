@@ -1,5 +1,5 @@
-//! Drains nodes with the provider's code, against the Kubernetes API of the sandbox. `make test-kubernetes` runs the same tests against a real
-//! API server with etcd, which shows that the sandbox behaves like it.
+//! Drains nodes with the provider's code. Each test runs against the Kubernetes API of the sandbox and against a real API server, which
+//! shows that they behave alike.
 
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests panic")]
 
@@ -13,6 +13,7 @@ use serde_json::{Value as Json, json};
 use talos::lifecycle::{Drained, Error};
 
 use crate::cluster::Cluster;
+use crate::server::Server;
 
 const PATIENT: Duration = Duration::from_secs(30);
 /// For drains that end with an error. Long enough for the first requests.
@@ -27,9 +28,8 @@ fn assert_empty(drained: &Result<Drained, Error>) {
     assert!(matches!(drained, Ok(Drained::Empty { .. })), "{drained:?}");
 }
 
-#[tokio::test]
-async fn evicts_pods_that_can_run_elsewhere() {
-    let cluster = Cluster::start("owners").await;
+async fn evicts_pods_that_can_run_elsewhere(server: Server) {
+    let cluster = Cluster::start(server, "owners").await;
     let finished = |phase: &str| json!({ "status": { "phase": phase } });
     cluster.add_pod("web", &json!({ "metadata": owned_by("ReplicaSet") })).await;
     cluster.add_pod("cache", &json!({ "spec": { "volumes": [{ "name": "data", "emptyDir": {} }] } })).await;
@@ -42,9 +42,8 @@ async fn evicts_pods_that_can_run_elsewhere() {
     assert!(cluster.node().await.unschedulable);
 }
 
-#[tokio::test]
-async fn waits_until_terminating_pods_are_gone() {
-    let cluster = Cluster::start("finalizers").await;
+async fn waits_until_terminating_pods_are_gone(server: Server) {
+    let cluster = Cluster::start(server, "finalizers").await;
     cluster.add_pod("web", &json!({ "metadata": { "finalizers": ["example.com/wait"] } })).await;
     let error = cluster.drain(SHORT).await.unwrap_err().to_string();
     assert!(error.contains("`finalizers/web` is terminating"), "{error}");
@@ -52,9 +51,8 @@ async fn waits_until_terminating_pods_are_gone() {
     assert_empty(&cluster.drain(PATIENT).await);
 }
 
-#[tokio::test]
-async fn names_the_disruption_budget_that_blocks() {
-    let cluster = Cluster::start("blocked").await;
+async fn names_the_disruption_budget_that_blocks(server: Server) {
+    let cluster = Cluster::start(server, "blocked").await;
     cluster.add_pod("web", &json!({})).await;
     cluster.add_budget("at-least-one", "web").await;
     let error = cluster.drain(SHORT).await.unwrap_err().to_string();
@@ -63,9 +61,8 @@ async fn names_the_disruption_budget_that_blocks() {
     assert_eq!(cluster.pods().await, ["web"]);
 }
 
-#[tokio::test]
-async fn continues_when_another_pod_is_ready() {
-    let cluster = Cluster::start("replacement").await;
+async fn continues_when_another_pod_is_ready(server: Server) {
+    let cluster = Cluster::start(server, "replacement").await;
     let starting = json!({
         "metadata": { "labels": { "app": "web" } }, "spec": { "nodeName": "another" }, "status": { "conditions": [] },
     });
@@ -79,9 +76,8 @@ async fn continues_when_another_pod_is_ready() {
 }
 
 /// The API server also returns 429 while the disruption controller has not seen a new budget, and asks to retry after 10 s.
-#[tokio::test]
-async fn continues_when_a_new_budget_is_processed() {
-    let cluster = Cluster::start("unprocessed").await;
+async fn continues_when_a_new_budget_is_processed(server: Server) {
+    let cluster = Cluster::start(server, "unprocessed").await;
     cluster.process_budgets(false);
     cluster.add_pod("web", &json!({})).await;
     cluster.add_pod("web-2", &json!({ "metadata": { "labels": { "app": "web" } }, "spec": { "nodeName": "another" } })).await;
@@ -90,9 +86,8 @@ async fn continues_when_a_new_budget_is_processed() {
     assert_empty(&cluster.drain_with("The disruption budget new is still being processed", process).await);
 }
 
-#[tokio::test]
-async fn fails_immediately_if_two_budgets_select_a_pod() {
-    let cluster = Cluster::start("two-budgets").await;
+async fn fails_immediately_if_two_budgets_select_a_pod(server: Server) {
+    let cluster = Cluster::start(server, "two-budgets").await;
     cluster.add_pod("web", &json!({})).await;
     cluster.add_budget("first", "web").await;
     cluster.add_budget("second", "web").await;
@@ -100,9 +95,8 @@ async fn fails_immediately_if_two_budgets_select_a_pod() {
     assert!(matches!(&error, Error::SeveralBudgets { pod, .. } if pod == "two-budgets/web"), "{error}");
 }
 
-#[tokio::test]
-async fn removes_only_its_own_cordon() {
-    let cluster = Cluster::start("cordons").await;
+async fn removes_only_its_own_cordon(server: Server) {
+    let cluster = Cluster::start(server, "cordons").await;
     assert_empty(&cluster.drain(PATIENT).await);
     assert!(cluster.node().await.cordoned_by_drain);
     cluster.uncordon().await;
@@ -120,3 +114,30 @@ async fn removes_only_its_own_cordon() {
     cluster.uncordon().await;
     assert!(cluster.node().await.unschedulable, "a user has cordoned the node after the drain");
 }
+
+macro_rules! with_both_servers {
+    ($($test:ident),* $(,)?) => {$(
+        mod $test {
+            #[tokio::test]
+            async fn simulated() {
+                super::$test(super::Server::simulated().await).await;
+            }
+
+            #[tokio::test]
+            #[ignore = "needs kube-apiserver and etcd"]
+            async fn live() {
+                super::$test(super::Server::real()).await;
+            }
+        }
+    )*};
+}
+
+with_both_servers!(
+    evicts_pods_that_can_run_elsewhere,
+    waits_until_terminating_pods_are_gone,
+    names_the_disruption_budget_that_blocks,
+    continues_when_another_pod_is_ready,
+    continues_when_a_new_budget_is_processed,
+    fails_immediately_if_two_budgets_select_a_pod,
+    removes_only_its_own_cordon,
+);

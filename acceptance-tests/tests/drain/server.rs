@@ -1,5 +1,6 @@
-//! The API server of a test: that of the sandbox or, if `REAL_API_SERVER` is set, a real one.
+//! The API server of a test: that of the sandbox, or a real one.
 
+use std::any::Any;
 use std::fs;
 use std::net::Ipv4Addr;
 use std::sync::LazyLock;
@@ -10,17 +11,7 @@ use talos::credentials;
 use talos::pki::CertificateAndKey;
 use talos::secrets::SecretsBundle;
 use test_support::api_server::ApiServer;
-use tokio_util::sync::{CancellationToken, DropGuard};
-
-/// The real server, which the tests share.
-static REAL: LazyLock<ApiServer> = LazyLock::new(|| {
-    let folder = tempfile::tempdir().unwrap();
-    let authority = folder.path().join("clients.crt");
-    fs::write(&authority, SECRETS.kubernetes_ca()).unwrap();
-    // Without the plugin, pods need no service account.
-    let options = [("client-ca-file", authority.to_str().unwrap()), ("disable-admission-plugins", "ServiceAccount")];
-    ApiServer::start(folder, &options)
-});
+use tokio_util::sync::CancellationToken;
 
 static SECRETS: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
 
@@ -28,15 +19,22 @@ pub(crate) struct Server {
     pub(crate) url: String,
     /// PEM certificates that sign the server's certificate.
     pub(crate) authority: String,
-    /// Stops the sandbox.
-    _stop: Option<DropGuard>,
+    /// Stops the server when it is dropped.
+    _running: Box<dyn Any + Send + Sync>,
 }
 
 impl Server {
-    pub(crate) async fn start() -> Self {
-        if std::env::var_os("REAL_API_SERVER").is_some() {
-            return Self { url: REAL.url(), authority: REAL.certificates(), _stop: None };
-        }
+    pub(crate) fn real() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let authority = folder.path().join("clients.crt");
+        fs::write(&authority, SECRETS.kubernetes_ca()).unwrap();
+        // Without the plugin, pods need no service account.
+        let options = [("client-ca-file", authority.to_str().unwrap()), ("disable-admission-plugins", "ServiceAccount")];
+        let server = ApiServer::start(folder, &options);
+        Self { url: server.url(), authority: server.certificates(), _running: Box::new(server) }
+    }
+
+    pub(crate) async fn simulated() -> Self {
         let secrets = serde_json::to_value(&*SECRETS).unwrap();
         let stop = CancellationToken::new();
         // Other tests use some of the addresses.
@@ -50,7 +48,7 @@ impl Server {
             };
             if serve(KubeCluster::new(Ledger::new()), &[address], identity, stop.clone()).await.is_ok() {
                 let url = format!("https://{address}:{PORT}");
-                return Self { url, authority: SECRETS.kubernetes_ca().to_owned(), _stop: Some(stop.drop_guard()) };
+                return Self { url, authority: SECRETS.kubernetes_ca().to_owned(), _running: Box::new(stop.drop_guard()) };
             }
         }
         panic!("no address is available");

@@ -18,10 +18,7 @@ use super::request::Request;
 use super::response::{AwsError, Response};
 use super::xml::Element;
 use crate::python::LIMIT;
-use crate::python::fork_server::{ForkServer, read_address};
-
-/// The child process: loading moto takes seconds, so all sandboxes of this process share it.
-static SERVER: ForkServer = ForkServer::new("serve.py");
+use crate::python::fork_server::{MOTO as SERVER, read_address};
 
 /// A running server.
 pub(crate) struct Moto {

@@ -13,9 +13,22 @@ use tokio::sync::OnceCell;
 
 use super::{Error, LIMIT};
 
+/// Starts moto servers.
+pub(crate) static MOTO: ForkServer = ForkServer::new("serve.py", "SANDBOX_MOTO_PORT");
+/// Runs scripts that use boto3.
+pub(crate) static SCRIPTS: ForkServer = ForkServer::new("run_scripts.py", "SANDBOX_SCRIPTS_PORT");
+
+/// Starts the Python programs, and returns environment variables with which other processes use them instead of starting their own.
+pub async fn share_servers() -> Result<Vec<(&'static str, u16)>, Error> {
+    let (moto, scripts) = tokio::try_join!(MOTO.address(), SCRIPTS.address())?;
+    Ok(vec![(MOTO.variable, moto.port()), (SCRIPTS.variable, scripts.port())])
+}
+
 /// A program in [`super::folder`]. It starts at the first connection, and ends with this process.
 pub(crate) struct ForkServer {
     program: &'static str,
+    /// Environment variable with the port of the same program in another process.
+    variable: &'static str,
     process: OnceCell<Process>,
 }
 
@@ -26,14 +39,20 @@ struct Process {
 }
 
 impl ForkServer {
-    pub(crate) const fn new(program: &'static str) -> Self {
-        Self { program, process: OnceCell::const_new() }
+    const fn new(program: &'static str, variable: &'static str) -> Self {
+        Self { program, variable, process: OnceCell::const_new() }
     }
 
     /// Returns a connection to a new fork.
     pub(crate) async fn connect(&self) -> Result<TcpStream, Error> {
-        let process = self.process.get_or_try_init(|| self.start()).await?;
-        TcpStream::connect(process.address).await.map_err(|source| self.error(source))
+        TcpStream::connect(self.address().await?).await.map_err(|source| self.error(source))
+    }
+
+    async fn address(&self) -> Result<SocketAddr, Error> {
+        match std::env::var(self.variable) {
+            Ok(port) => Ok((Ipv4Addr::LOCALHOST, port.parse().map_err(|error| self.error(io::Error::other(error)))?).into()),
+            Err(_) => Ok(self.process.get_or_try_init(|| self.start()).await?.address),
+        }
     }
 
     pub(crate) fn error(&self, source: io::Error) -> Error {

@@ -6,10 +6,8 @@ use std::io;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::fork_server::ForkServer;
+use super::fork_server::SCRIPTS as SERVER;
 use super::{Error, LIMIT};
-
-static SERVER: ForkServer = ForkServer::new("run_scripts.py");
 
 /// Runs a script with these additional environment variables, and returns what it printed.
 pub async fn run_script(script: &str, env: &[(String, String)]) -> Result<String, Error> {

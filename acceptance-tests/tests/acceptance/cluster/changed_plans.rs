@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -9,9 +10,9 @@ use serde_json::{Value as Json, json};
 use talos::credentials::{admin_kubeconfig, expiry};
 use talos::secrets::SecretsBundle;
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Returns a configuration with one control-plane node and one worker.
 fn small(world: &World) -> Configuration {
@@ -26,8 +27,8 @@ fn with_credentials(configuration: Configuration) -> Configuration {
     configuration.with_cluster(|it| it.extra = "credentials_in_state = true".to_owned())
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn accepts_unknown_values_that_turn_out_unchanged() {
+#[acceptance]
+async fn accepts_unknown_values_that_turn_out_unchanged(kind: Kind) {
     let world = World::start().await;
     // `terraform_data` stands for a data source that is read during the apply.
     let catalogue = |release: &str, kubernetes: &str| {
@@ -42,7 +43,7 @@ async fn accepts_unknown_values_that_turn_out_unchanged() {
              kubernetes = \"{kubernetes}\", machine = \"medium\" }}\n}}\n"
         )
     };
-    let workspace = world.workspace(Kind::Terraform, &small(&world));
+    let workspace = world.workspace(kind, &small(&world));
     workspace.write("main.tf", &catalogue("1", "1.33.5")).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let before = cluster(&workspace).await;
@@ -61,6 +62,7 @@ async fn accepts_unknown_values_that_turn_out_unchanged() {
 }
 
 /// Terraform plans an update before it destroys or replaces a resource, and ends if that plan has an error.
+#[acceptance]
 async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     let world = World::start().await;
     let old = small(&world).with_cluster(|it| "1.33.5".clone_into(&mut it.kubernetes_version));
@@ -81,21 +83,11 @@ async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn destroys_whatever_the_configuration_asks_for_with_terraform() {
-    destroys_whatever_the_configuration_asks_for(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn destroys_whatever_the_configuration_asks_for_with_opentofu() {
-    destroys_whatever_the_configuration_asks_for(Kind::OpenTofu).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn accepts_talos_versions_without_v() {
+#[acceptance]
+async fn accepts_talos_versions_without_v(kind: Kind) {
     let world = World::start().await;
     let configuration = small(&world).with_cluster(|it| "1.14.1".clone_into(&mut it.talos_version));
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let created = cluster(&workspace).await;
     assert_eq!(
@@ -109,10 +101,10 @@ async fn accepts_talos_versions_without_v() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_talosconfig_names_the_existing_nodes() {
+#[acceptance]
+async fn the_talosconfig_names_the_existing_nodes(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &with_credentials(Configuration::cluster(world.cidr())));
+    let workspace = world.workspace(kind, &with_credentials(Configuration::cluster(world.cidr())));
     workspace.apply().await.unwrap().succeeds();
     let before = cluster(&workspace).await;
     let instance = before["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
@@ -132,10 +124,10 @@ async fn the_talosconfig_names_the_existing_nodes() {
 }
 
 /// Other providers connect to the cluster while Terraform plans.
-#[tokio::test(flavor = "multi_thread")]
-async fn plans_know_the_credentials_of_a_changed_cluster() {
+#[acceptance]
+async fn plans_know_the_credentials_of_a_changed_cluster(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &with_credentials(small(&world)));
+    let workspace = world.workspace(kind, &with_credentials(small(&world)));
     workspace.apply().await.unwrap().succeeds();
     let patch = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]";
     let changed = small(&world).with_cluster(|it| (it.workers, it.extra) = (2, patch.to_owned()));
@@ -151,10 +143,10 @@ async fn plans_know_the_credentials_of_a_changed_cluster() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn renews_credentials_that_expire_soon() {
+#[acceptance]
+async fn renews_credentials_that_expire_soon(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &with_credentials(small(&world)));
+    let workspace = world.workspace(kind, &with_credentials(small(&world)));
     workspace.apply().await.unwrap().succeeds();
     let before = cluster(&workspace).await;
     // Like the configuration of a cluster whose credentials an earlier version has stored by default.
@@ -186,14 +178,14 @@ async fn renews_credentials_that_expire_soon() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn keeps_tags_for_kubernetes_and_omits_null_tags() {
+#[acceptance]
+async fn keeps_tags_for_kubernetes_and_omits_null_tags(kind: Kind) {
     let world = World::start().await;
     let tags = |tags: &str| {
         let configuration = Configuration::region(world.cidr()).with(|it| it.region_extra = format!("tags = {{ {tags} }}"));
         format!("{}\nresource \"terraform_data\" \"build\" {{}}\n", configuration.hcl())
     };
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     // AWS' load balancer controller finds subnets by the first tag. The second one is unknown in the plan, and then null.
     let role = "\"kubernetes.io/role/elb\" = \"1\"";
     let release = "release = terraform_data.build.id == \"v1\" ? \"yes\" : null";

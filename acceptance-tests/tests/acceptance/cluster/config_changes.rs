@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::{Value as Json, json};
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::world::{World, was_applied};
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::world::{World, was_applied};
 
 /// Returns the configuration with this patch for all nodes.
 fn patched(world: &World, patch: &Json) -> Configuration {
@@ -20,8 +21,8 @@ fn sysctl() -> Json {
     json!({ "machine": { "sysctls": { "vm.max_map_count": "262144" } } })
 }
 
-async fn create_cluster(world: &World) -> Workspace {
-    let workspace = world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()));
+async fn create_cluster(kind: Kind, world: &World) -> Workspace {
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     workspace
 }
@@ -46,9 +47,9 @@ async fn finish(world: &World, workspace: &Workspace) {
 }
 
 /// Applies a patch with which a component of the control plane exits, and then removes it.
-async fn stops_at_the_first_node(patch: &Json, pod: &str, reason: &str) {
+async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &str) {
     let world = World::start().await;
-    let workspace = create_cluster(&world).await;
+    let workspace = create_cluster(kind, &world).await;
     let first = instance(&cluster(&workspace).await, "control-plane-0");
 
     let broken = Configuration::cluster(world.cidr())
@@ -73,40 +74,40 @@ async fn stops_at_the_first_node(patch: &Json, pod: &str, reason: &str) {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn an_unknown_api_server_flag_breaks_only_the_first_node() {
+#[acceptance]
+async fn an_unknown_api_server_flag_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
-    stops_at_the_first_node(&patch, "kube-apiserver", "unknown flag: --no-such-flag").await;
+    stops_at_the_first_node(kind, &patch, "kube-apiserver", "unknown flag: --no-such-flag").await;
 }
 
 /// The policy is a file. The resource that describes the pod does not change.
-#[tokio::test(flavor = "multi_thread")]
-async fn an_invalid_audit_policy_breaks_only_the_first_node() {
+#[acceptance]
+async fn an_invalid_audit_policy_breaks_only_the_first_node(kind: Kind) {
     let policy = json!({ "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{ "level": "Everything" }] });
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAuditPolicyConfig", "configuration": policy });
-    stops_at_the_first_node(&patch, "kube-apiserver", "rules[0].level: Unsupported value").await;
+    stops_at_the_first_node(kind, &patch, "kube-apiserver", "rules[0].level: Unsupported value").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node() {
+#[acceptance]
+async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({
         "apiVersion": "v1alpha1", "kind": "KubeSchedulerConfig", "extraArgs": { "feature-gates": "NoSuchGate=true" }
     });
-    stops_at_the_first_node(&patch, "kube-scheduler", "unrecognized feature gate: NoSuchGate").await;
+    stops_at_the_first_node(kind, &patch, "kube-scheduler", "unrecognized feature gate: NoSuchGate").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_missing_kubelet_image_breaks_only_the_first_node() {
+#[acceptance]
+async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "image": "ghcr.io/siderolabs/missing:v1.36.8" });
-    stops_at_the_first_node(&patch, "kubelet", "ghcr.io/siderolabs/missing:v1.36.8: not found").await;
+    stops_at_the_first_node(kind, &patch, "kubelet", "ghcr.io/siderolabs/missing:v1.36.8: not found").await;
 }
 
 /// The settings change, but not what Talos makes of them.
-#[tokio::test(flavor = "multi_thread")]
-async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod() {
+#[acceptance]
+async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "profiling": "false" } });
     let patched =
@@ -121,11 +122,11 @@ async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod() {
 }
 
 /// Without an API server, the controller manager and the scheduler crash too, and wait before they start again.
-#[tokio::test(flavor = "multi_thread")]
-async fn repairs_a_single_control_plane_node_without_an_api_server() {
+#[acceptance]
+async fn repairs_a_single_control_plane_node_without_an_api_server(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1);
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let nodes = world.nodes().unwrap();
     let id = instance(&cluster(&workspace).await, "control-plane-0");
@@ -143,8 +144,8 @@ async fn repairs_a_single_control_plane_node_without_an_api_server() {
 
 /// Creates a cluster, kills the provider when the first node has got a patched config, and removes the patch. Returns the instance ID of
 /// that node.
-async fn interrupt_and_revert(world: &World, patch: &Json) -> (Workspace, String) {
-    let workspace = create_cluster(world).await;
+async fn interrupt_and_revert(kind: Kind, world: &World, patch: &Json) -> (Workspace, String) {
+    let workspace = create_cluster(kind, world).await;
     let first = instance(&cluster(&workspace).await, "control-plane-0");
     workspace.write("main.tf", &patched(world, patch).hcl()).unwrap();
     // After the dry run and the update of the first node.
@@ -153,10 +154,10 @@ async fn interrupt_and_revert(world: &World, patch: &Json) -> (Workspace, String
     (workspace, first)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn reverts_a_config_that_an_interrupted_apply_has_applied() {
+#[acceptance]
+async fn reverts_a_config_that_an_interrupted_apply_has_applied(kind: Kind) {
     let world = World::start().await;
-    let (workspace, first) = interrupt_and_revert(&world, &sysctl()).await;
+    let (workspace, first) = interrupt_and_revert(kind, &world, &sysctl()).await;
     let nodes = world.nodes().unwrap();
     assert!(nodes.config(&first).unwrap().contains("262144"));
     workspace.plan().await.unwrap().has_changes();
@@ -165,11 +166,11 @@ async fn reverts_a_config_that_an_interrupted_apply_has_applied() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn reverts_a_config_that_an_interrupted_apply_has_staged() {
+#[acceptance]
+async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
     let world = World::start().await;
     let file = json!({ "path": "/var/etc/note", "content": "x", "op": "create", "permissions": 420 });
-    let (workspace, first) = interrupt_and_revert(&world, &json!({ "machine": { "files": [file] } })).await;
+    let (workspace, first) = interrupt_and_revert(kind, &world, &json!({ "machine": { "files": [file] } })).await;
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
 
@@ -186,10 +187,10 @@ async fn reverts_a_config_that_an_interrupted_apply_has_staged() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl() {
+#[acceptance]
+async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) {
     let world = World::start().await;
-    let workspace = create_cluster(&world).await;
+    let workspace = create_cluster(kind, &world).await;
     let nodes = world.nodes().unwrap();
     let machines = world.node_ids().await;
     for id in &machines {
@@ -222,10 +223,10 @@ async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn reverts_a_config_that_was_changed_with_talosctl() {
+#[acceptance]
+async fn reverts_a_config_that_was_changed_with_talosctl(kind: Kind) {
     let world = World::start().await;
-    let workspace = create_cluster(&world).await;
+    let workspace = create_cluster(kind, &world).await;
     let nodes = world.nodes().unwrap();
     let worker = instance(&cluster(&workspace).await, "general-1");
     let config = nodes.config(&worker).unwrap();
@@ -242,25 +243,25 @@ async fn reverts_a_config_that_was_changed_with_talosctl() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn starts_the_kubelet_again_after_talos_has_given_up() {
+#[acceptance]
+async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap().clone();
     nodes.set_kubelet_image(false);
     // The image is back after the first attempt.
     world.ledger().on_answer(Matcher::talos("ServiceStart"), false, move |_| async move { nodes.set_kubelet_image(true) });
-    let workspace = create_cluster(&world).await;
+    let workspace = create_cluster(kind, &world).await;
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn changes_reserved_labels_and_taints_without_a_reboot() {
+#[acceptance]
+async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
     let world = World::start().await;
     let with = |pool: &str, workers| {
         let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| (it.control_plane, it.workers) = (1, workers));
         configuration.hcl().replace("name         = \"general\"", &format!("name = \"general\"\n    {pool}"))
     };
-    let workspace = world.workspace(Kind::OpenTofu, &world.region());
+    let workspace = world.workspace(kind, &world.region());
     workspace.write("main.tf", &with("labels = { \"node-role.kubernetes.io/db\" = \"a\" }", 1)).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let cluster = cluster(&workspace).await;

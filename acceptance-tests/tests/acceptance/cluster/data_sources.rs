@@ -1,11 +1,12 @@
 //! Data sources read what another configuration manages, and whether a cluster is healthy.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use serde_json::{Value as Json, json};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 const REGION: &str = "test/aws/us-east-1/nyc1";
 
@@ -57,7 +58,8 @@ fn assert_same(resource: &Json, data: &Json, except: &[&str]) {
     }
 }
 
-async fn reads_what_another_configuration_manages(kind: Kind) {
+#[acceptance(smoke)]
+async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let world = World::start().await;
     let configuration =
         Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1).with(|it| it.backup = Some(String::new()));
@@ -115,14 +117,4 @@ async fn reads_what_another_configuration_manages(kind: Kind) {
     owner.destroy().await.unwrap().succeeds();
     other.plan().await.unwrap().fails().says(&["Region `test/aws/us-east-1/nyc1` does not exist"]);
     world.assert_empty().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn data_sources_read_what_another_configuration_manages_with_terraform() {
-    reads_what_another_configuration_manages(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn data_sources_read_what_another_configuration_manages_with_opentofu() {
-    reads_what_another_configuration_manages(Kind::OpenTofu).await;
 }

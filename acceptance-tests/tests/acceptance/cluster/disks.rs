@@ -1,13 +1,14 @@
 //! Changes to the disks of existing nodes.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::json;
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::signals::Signal;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::signals::Signal;
+use crate::harness::world::World;
 
 /// Returns a configuration whose nodes have disks of this size and type.
 fn with_disks(world: &World, size: u32, disk_type: &str) -> String {
@@ -24,10 +25,10 @@ print(json.dumps(sorted([volume['Size'], volume['VolumeType']] for volume in vol
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn disks_grow_in_place_and_never_shrink() {
+#[acceptance]
+async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &world.region());
+    let workspace = world.workspace(kind, &world.region());
     workspace.write("main.tf", &with_disks(&world, 50, "gp2")).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
@@ -61,10 +62,10 @@ async fn disks_grow_in_place_and_never_shrink() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_larger_disk_and_a_patch_take_one_reboot() {
+#[acceptance]
+async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &world.region());
+    let workspace = world.workspace(kind, &world.region());
     workspace.write("main.tf", &with_disks(&world, 50, "gp3")).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();

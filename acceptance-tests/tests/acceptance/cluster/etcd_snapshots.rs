@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Outcome};
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Plane};
 use serde_json::Value as Json;
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::permissions::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy};
-use crate::world::{Cloud, World, is_change, was_applied};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::policies::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy};
+use crate::harness::world::{Cloud, World, is_change, was_applied};
 
 const BUCKET: &str = "inferadb-test-etcd";
 const KEY: &str = "kms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"";
@@ -87,13 +88,13 @@ fn one_snapshot_came_first(calls: &[Call]) {
     assert!(stored < changed, "{:?} came before the snapshot", applied[changed]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn takes_a_snapshot_before_each_change() {
+#[acceptance]
+async fn takes_a_snapshot_before_each_change(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     let settings = format!("keep = 2\n    {KEY}");
     let created = with_snapshots(Configuration::cluster(world.cidr()), &settings);
-    let workspace = world.workspace(Kind::Terraform, &with_snapshots(Configuration::cluster(world.cidr()), ""));
+    let workspace = world.workspace(kind, &with_snapshots(Configuration::cluster(world.cidr()), ""));
     workspace.apply().await.unwrap().fails().says(&["`inferadb-test-etcd` has no customer managed KMS key", "`kms_key_arn`"]);
     workspace.write("main.tf", &created.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
@@ -141,8 +142,8 @@ fn restored_from(configuration: &Configuration, key: &str) -> Configuration {
     configuration.clone().with_cluster(|it| it.extra = format!("{}\n  {block}", it.extra))
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn restores_a_destroyed_cluster() {
+#[acceptance]
+async fn restores_a_destroyed_cluster(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     let nodes = world.nodes().unwrap();
@@ -152,7 +153,7 @@ async fn restores_a_destroyed_cluster() {
     allow_only(&world, &[NETWORKS, SNAPSHOTS]);
     let old = with_snapshots(Configuration::cluster(world.cidr()), &format!("keep = 1\n    {KEY}"))
         .with_cluster(|it| it.extra += "\n  cloud_integration = false");
-    let mut workspace = world.workspace(Kind::OpenTofu, &old);
+    let mut workspace = world.workspace(kind, &old);
     workspace.apply().await.unwrap().succeeds();
     // The next snapshot deletes this one.
     put_damaged_copy(&world, &objects(&world).await.1[0], "20200101T000000Z-v1.13.9.snapshot", "STANDARD").await;
@@ -208,8 +209,8 @@ async fn restores_a_destroyed_cluster() {
     delete_bucket(&world).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool() {
+#[acceptance]
+async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     world.aws().set_policy(None);
@@ -217,7 +218,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool() {
         (it.control_plane, it.workers) = (1, 0);
         it.extra += "\nworker_pool {\nname = \"spot\"\ncount = 1\nmachine_type = \"large\"\nzones = [\"us-east-1a\"]\nspot {}\n}";
     });
-    let workspace = world.workspace(Kind::Terraform, &old);
+    let workspace = world.workspace(kind, &old);
     workspace.apply().await.unwrap().succeeds();
     let upgraded = old.with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
@@ -241,12 +242,12 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool() {
 }
 
 /// The steps in `docs/guides/disaster-recovery.md`.
-#[tokio::test(flavor = "multi_thread")]
-async fn recovers_from_a_lost_quorum() {
+#[acceptance]
+async fn recovers_from_a_lost_quorum(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     let configuration = with_snapshots(Configuration::cluster(world.cidr()), KEY);
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let upgraded = configuration.with_cluster(|it| it.kubernetes_version = "1.36.1".to_owned());
     workspace.write("main.tf", &upgraded.hcl()).unwrap();
@@ -281,12 +282,12 @@ async fn put_damaged_copy(world: &World, secrets_key: &str, name: &str, storage_
     key
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_snapshots_that_cannot_be_read() {
+#[acceptance]
+async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
     let configuration = with_snapshots(Configuration::cluster(world.cidr()), KEY);
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let (_, secrets) = objects(&world).await;
     let elsewhere = with_snapshots(Configuration::cluster(world.cidr()), &KEY.replace("us-west-2", "us-east-1"));
@@ -318,11 +319,11 @@ async fn refuses_snapshots_that_cannot_be_read() {
     delete_bucket(&world).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_snapshots_on_docker() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
+#[acceptance(docker)]
+async fn refuses_snapshots_on_docker(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
     let workspace = world.workspace(
-        Kind::OpenTofu,
+        kind,
         &world.cluster().with_cluster(|it| it.extra = format!("etcd_snapshots {{\n    bucket = \"{BUCKET}\"\n  }}")),
     );
     workspace.apply().await.unwrap().fails().says(&["`etcd_snapshots` is not supported on `docker`", "no encryption"]);

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Call, Injection, Matcher};
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::import::import_region_and_cluster;
-use crate::permissions::{IMAGES, INTEGRATION, NETWORKS, allow_only, assert_calls_equal};
-use crate::world::World;
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_region_and_cluster;
+use crate::harness::policies::{IMAGES, INTEGRATION, NETWORKS, allow_only, assert_calls_equal};
+use crate::harness::world::World;
 
 /// Schematic of the official AMIs since v1.12.
 const OFFICIAL: &str = "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b";
@@ -66,14 +67,14 @@ async fn finish(world: &World, workspace: &Workspace) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn changes_extensions_of_a_running_cluster() {
+#[acceptance]
+async fn changes_extensions_of_a_running_cluster(kind: Kind) {
     let world = World::start().await;
     allow_only(&world, &[NETWORKS, INTEGRATION, IMAGES]);
     let nodes = world.nodes().unwrap();
     let with =
         |workers: u32, extensions: &[&str]| small(&world, workers, extensions).with_cluster(|it| it.control_plane = 3).hcl();
-    let workspace = world.workspace(Kind::OpenTofu, &small(&world, 1, &[]).with_cluster(|it| it.control_plane = 3));
+    let workspace = world.workspace(kind, &small(&world, 1, &[]).with_cluster(|it| it.control_plane = 3));
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(schematics(&world).await, [OFFICIAL.to_owned()].into());
     let existing = instances(&workspace).await;
@@ -144,22 +145,22 @@ async fn creates_and_imports(kind: Kind, encrypts_disks: bool) {
     finish(&world, &second).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_and_imports_with_terraform() {
-    creates_and_imports(Kind::Terraform, false).await;
+#[acceptance]
+async fn creates_and_imports(kind: Kind) {
+    creates_and_imports(kind, false).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_and_imports_with_opentofu_if_disks_are_encrypted() {
-    creates_and_imports(Kind::OpenTofu, true).await;
+#[acceptance]
+async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
+    creates_and_imports(kind, true).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_an_upload_after_the_provider_was_killed() {
+#[acceptance]
+async fn resumes_an_upload_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let configuration = small(&world, 0, &["siderolabs/iscsi-tools"]);
     let requests = [("ebs", "StartSnapshot"), ("ebs", "PutSnapshotBlock"), ("ebs", "CompleteSnapshot"), ("ec2", "RegisterImage")];
-    for ((service, action), kind) in requests.into_iter().zip([Kind::Terraform, Kind::OpenTofu].into_iter().cycle()) {
+    for (service, action) in requests {
         eprintln!("killed at {service}:{action}");
         let workspace = world.workspace(kind, &configuration);
         world.kill_provider_at(&workspace, Matcher::cloud(service, action)).await;
@@ -172,14 +173,14 @@ async fn resumes_an_upload_after_the_provider_was_killed() {
     assert_eq!((created["StartSnapshot"], created["RegisterImage"]), (4, 4), "each upload was resumed");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn uploads_one_image_for_all_nodes() {
+#[acceptance]
+async fn uploads_one_image_for_all_nodes(kind: Kind) {
     let world = World::start().await;
     let with = |workers: u32| {
         small(&world, workers, &["siderolabs/gvisor"])
             .with_cluster(|it| it.extra = format!("{}\n  tags = {{ note = \"{}\" }}", it.extra, "x".repeat(256)))
     };
-    let workspace = world.workspace(Kind::Terraform, &with(0));
+    let workspace = world.workspace(kind, &with(0));
     for (service, action) in [("ebs", "StartSnapshot"), ("ebs", "CompleteSnapshot"), ("ec2", "RegisterImage")] {
         world.ledger().inject(Matcher::cloud(service, action), Injection::LoseAnswer, Some(1));
     }
@@ -197,13 +198,13 @@ async fn uploads_one_image_for_all_nodes() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_and_deletes_disabled_images() {
+#[acceptance]
+async fn replaces_and_deletes_disabled_images(kind: Kind) {
     let world = World::start().await;
     let with = |workers: u32| small(&world, workers, &["siderolabs/gvisor"]);
     let disable = "ec2 = boto3.client('ec2')\n\
                    for image in ec2.describe_images(Owners=['self'])['Images']: ec2.disable_image(ImageId=image['ImageId'])";
-    let workspace = world.workspace(Kind::OpenTofu, &with(0));
+    let workspace = world.workspace(kind, &with(0));
     workspace.apply().await.unwrap().succeeds();
     world.run_boto3(disable).await;
     workspace.write("main.tf", &with(1).hcl()).unwrap();
@@ -214,11 +215,11 @@ async fn replaces_and_deletes_disabled_images() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn installs_no_node_again_after_the_provider_was_killed() {
+#[acceptance]
+async fn installs_no_node_again_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let three = |extensions: &[&str]| small(&world, 0, extensions).with_cluster(|it| it.control_plane = 3);
-    let workspace = world.workspace(Kind::OpenTofu, &three(&[]));
+    let workspace = world.workspace(kind, &three(&[]));
     workspace.apply().await.unwrap().succeeds();
     let existing = instances(&workspace).await;
     workspace.write("main.tf", &three(&["siderolabs/gvisor"]).hcl()).unwrap();
@@ -233,11 +234,11 @@ async fn installs_no_node_again_after_the_provider_was_killed() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_next_boot_never_has_extensions_that_were_removed_again() {
+#[acceptance]
+async fn the_next_boot_never_has_extensions_that_were_removed_again(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let workspace = world.workspace(Kind::Terraform, &small(&world, 0, &[]));
+    let workspace = world.workspace(kind, &small(&world, 0, &[]));
     workspace.apply().await.unwrap().succeeds();
     let node = instances(&workspace).await["control-plane-0"].clone();
     workspace.write("main.tf", &small(&world, 0, &["siderolabs/gvisor"]).hcl()).unwrap();
@@ -254,10 +255,10 @@ async fn the_next_boot_never_has_extensions_that_were_removed_again() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn accepts_the_id_of_a_schematic() {
+#[acceptance]
+async fn accepts_the_id_of_a_schematic(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &small(&world, 0, &["siderolabs/tailscale"]));
+    let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/tailscale"]));
     workspace.apply().await.unwrap().succeeds();
     let id = cluster(&workspace).await["schematic_id"].as_str().unwrap().to_owned();
     let by_id = small(&world, 0, &[]).with_cluster(|it| it.extra = format!("schematic_id = \"{id}\""));
@@ -265,10 +266,10 @@ async fn accepts_the_id_of_a_schematic() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn plans_refuse_invalid_extensions() {
+#[acceptance]
+async fn plans_refuse_invalid_extensions(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &small(&world, 0, &["siderolabs/iscsi-tool"]));
+    let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tool"]));
     let unknown = workspace.plan().await.unwrap().fails();
     unknown.says(&["`siderolabs/iscsi-tool` is not available for Talos v1.14.1", "siderolabs/iscsi-tools", "siderolabs/gvisor"]);
 

@@ -1,18 +1,20 @@
-//! `inferadb_cluster`.
+//! Clusters that are created, scaled, patched and destroyed.
 
 use std::collections::BTreeSet;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::{Cloud, World, was_applied};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::configuration::large_manifest;
+use crate::harness::world::{Cloud, World, was_applied};
 
 async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
 
@@ -52,23 +54,18 @@ async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_scales_and_destroys_with_terraform() {
-    creates_scales_and_destroys(Kind::Terraform, Cloud::Aws).await;
+#[acceptance(smoke)]
+async fn creates_scales_and_destroys(kind: Kind) {
+    creates_scales_and_destroys(kind, Cloud::Aws).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_scales_and_destroys_with_opentofu() {
-    creates_scales_and_destroys(Kind::OpenTofu, Cloud::Aws).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_scales_and_destroys_with_opentofu_on_docker() {
-    creates_scales_and_destroys(Kind::OpenTofu, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn creates_scales_and_destroys_on_docker(kind: Kind) {
+    creates_scales_and_destroys(kind, Cloud::Docker).await;
 }
 
 async fn applies_a_patch_in_place(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -97,18 +94,18 @@ async fn applies_a_patch_in_place(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn applies_patches_in_place() {
-    applies_a_patch_in_place(Kind::Terraform, Cloud::Aws).await;
+#[acceptance]
+async fn applies_patches_in_place(kind: Kind) {
+    applies_a_patch_in_place(kind, Cloud::Aws).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn applies_patches_in_place_on_docker() {
-    applies_a_patch_in_place(Kind::OpenTofu, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn applies_patches_in_place_on_docker(kind: Kind) {
+    applies_a_patch_in_place(kind, Cloud::Docker).await;
 }
 
 async fn reboots_for_a_patch(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let configuration = world.cluster().with_cluster(|it| it.workers = 1);
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -133,34 +130,21 @@ async fn reboots_for_a_patch(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn reboots_one_node_at_a_time() {
-    reboots_for_a_patch(Kind::OpenTofu, Cloud::Aws).await;
+#[acceptance]
+async fn reboots_one_node_at_a_time(kind: Kind) {
+    reboots_for_a_patch(kind, Cloud::Aws).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn restarts_one_container_at_a_time_on_docker() {
-    reboots_for_a_patch(Kind::Terraform, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn restarts_one_container_at_a_time_on_docker(kind: Kind) {
+    reboots_for_a_patch(kind, Cloud::Docker).await;
 }
 
-/// Returns a patch with an inline manifest of random text, which cannot be compressed.
-pub(crate) fn large_manifest(bytes: usize) -> String {
-    let noise: String = (0_u32..).flat_map(|block| hex(&Sha256::digest(block.to_be_bytes()))).take(bytes).collect();
-    let manifest =
-        format!("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: noise\n  namespace: kube-system\ndata:\n  noise: {noise}\n");
-    let patch = json!({ "cluster": { "inlineManifests": [{ "name": "noise", "contents": manifest }] } });
-    format!("config_patches = [jsonencode({patch})]")
-}
-
-fn hex(digest: &[u8]) -> Vec<char> {
-    digest.iter().flat_map(|byte| format!("{byte:02x}").chars().collect::<Vec<_>>()).collect()
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn applies_large_manifests_before_the_bootstrap() {
+#[acceptance]
+async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = large_manifest(60_000));
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
 
     let calls = world.ledger().calls_after(0);
@@ -181,15 +165,15 @@ async fn applies_large_manifests_before_the_bootstrap() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_clusters_with_the_oldest_and_the_newest_talos() {
+#[acceptance]
+async fn creates_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
         let world = World::start().await;
         let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
             talos.clone_into(&mut it.talos_version);
             kubernetes.clone_into(&mut it.kubernetes_version);
         });
-        let workspace = world.workspace(Kind::OpenTofu, &configuration);
+        let workspace = world.workspace(kind, &configuration);
         workspace.apply().await.unwrap().succeeds();
         let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
         assert_eq!(cluster["config_contract"], talos);
@@ -199,13 +183,13 @@ async fn creates_clusters_with_the_oldest_and_the_newest_talos() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_nodes_in_the_configured_zones() {
+#[acceptance]
+async fn creates_nodes_in_the_configured_zones(kind: Kind) {
     let world = World::start().await;
     let pool =
         "worker_pool {\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n zones = [\"us-east-1c\", \"us-east-1b\"]\n }";
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = pool.to_owned());
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     assert_eq!(cluster["nodes"]["edge-0"]["zone"], "us-east-1b");
@@ -219,13 +203,13 @@ async fn creates_nodes_in_the_configured_zones() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_disks_that_no_node_boots_from() {
+#[acceptance]
+async fn refuses_disks_that_no_node_boots_from(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
         let pool = "name         = \"db\"\n    count        = 1\n    machine_type = \"large\"\n    disk_type    = \"io2\"";
         it.extra = format!("worker_pool {{\n    {pool}\n  }}");
     });
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.plan().await.unwrap().fails().says(&["disk_type", "`io2` is not a supported disk type", "gp3"]);
 }

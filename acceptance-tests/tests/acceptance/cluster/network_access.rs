@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Call, Matcher};
 
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Prints the CIDR blocks that can reach port 6443 of the API load balancer.
 const OPEN: &str = r#"
@@ -33,8 +34,8 @@ for reservation in boto3.client("ec2").describe_instances()["Reservations"]:
     nodes.lines().map(str::to_owned).chain([range.to_owned()]).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_can_always_reach_the_kubernetes_api() {
+#[acceptance]
+async fn nodes_can_always_reach_the_kubernetes_api(kind: Kind) {
     let world = World::start().await;
     let cluster = |workers: u32, ranges: &str| {
         Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -44,7 +45,7 @@ async fn nodes_can_always_reach_the_kubernetes_api() {
         })
     };
     // Terraform connects from this address too.
-    let workspace = world.workspace(Kind::Terraform, &cluster(2, "\"127.0.0.1/32\""));
+    let workspace = world.workspace(kind, &cluster(2, "\"127.0.0.1/32\""));
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(open(&world).await.len(), 4);
     assert_eq!(open(&world).await, with_nodes(&world, "127.0.0.1/32").await);
@@ -65,8 +66,8 @@ async fn nodes_can_always_reach_the_kubernetes_api() {
 }
 
 /// Instances get their public address last.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_resumed_creation_allows_instances_that_were_just_created() {
+#[acceptance]
+async fn a_resumed_creation_allows_instances_that_were_just_created(kind: Kind) {
     let mut config = SandboxConfig::default();
     config.aws.timing.instance_pending = Duration::from_secs(4);
     config.aws.timing.public_address_after = Duration::from_secs(2);
@@ -75,7 +76,7 @@ async fn a_resumed_creation_allows_instances_that_were_just_created() {
         (it.control_plane, it.workers) = (1, 1);
         it.extra = "kubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]".to_owned();
     });
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     world.kill_provider_at(&workspace, Matcher::cloud("ec2", "RunInstances").after(1)).await;
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines().len(), 2);
@@ -85,8 +86,8 @@ async fn a_resumed_creation_allows_instances_that_were_just_created() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn plans_count_targets_of_the_ingress_load_balancer() {
+#[acceptance]
+async fn plans_count_targets_of_the_ingress_load_balancer(kind: Kind) {
     let world = World::start().await;
     let cluster = |workers: u32, ingress: bool| {
         Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -94,7 +95,7 @@ async fn plans_count_targets_of_the_ingress_load_balancer() {
             it.extra = format!("ingress = {ingress}");
         })
     };
-    let workspace = world.workspace(Kind::Terraform, &cluster(251, true));
+    let workspace = world.workspace(kind, &cluster(251, true));
     workspace.plan().await.unwrap().has_changes().warns(&["needs 502 targets", "default quota is 500", "at most 250 workers"]);
     for enough in [cluster(250, true), cluster(251, false)] {
         workspace.write("main.tf", &enough.hcl()).unwrap();
@@ -103,13 +104,13 @@ async fn plans_count_targets_of_the_ingress_load_balancer() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn plans_count_firewall_rules() {
+#[acceptance]
+async fn plans_count_firewall_rules(kind: Kind) {
     let world = World::start().await;
     let cidrs: Vec<String> = (0..31).map(|number| format!("\"10.0.{number}.0/24\"")).collect();
     let configuration = Configuration::region(world.cidr())
         .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")));
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.plan().await.unwrap().has_changes().warns(&["needs 62 rules", "account's quota is 60"]);
     world.aws().report_rule_quota(62);
     let plan = workspace.plan().await.unwrap().has_changes();
@@ -126,8 +127,8 @@ async fn plans_count_firewall_rules() {
     workspace.plan().await.unwrap().fails().says(&["kubernetes_api_allowed_cidrs", "243 nodes", "at most 240 nodes"]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn allows_the_new_address_of_a_restarted_node() {
+#[acceptance]
+async fn allows_the_new_address_of_a_restarted_node(kind: Kind) {
     const RESTART: &str = r#"
 ec2 = boto3.client("ec2")
 node = {"InstanceIds": ["INSTANCE"]}
@@ -143,7 +144,7 @@ while "PublicIpAddress" not in ec2.describe_instances(**node)["Reservations"][0]
         it.workers = 1;
         it.extra = "kubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]".to_owned();
     });
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();
@@ -159,8 +160,8 @@ while "PublicIpAddress" not in ec2.describe_instances(**node)["Reservations"][0]
 }
 
 /// Together, the old and the new rules exceed the quota.
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_many_cidr_blocks_at_once() {
+#[acceptance]
+async fn replaces_many_cidr_blocks_at_once(kind: Kind) {
     let world = World::start().await;
     let allowing = |first: u32| {
         let cidrs: Vec<String> = (first..first + 20).map(|number| format!("\"10.0.{number}.0/24\"")).collect();
@@ -168,7 +169,7 @@ async fn replaces_many_cidr_blocks_at_once() {
             .with(|it| it.region_extra = format!("ingress_allowed_cidrs = [{}]", cidrs.join(", ")))
             .hcl()
     };
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     for first in [0, 100] {
         workspace.write("main.tf", &allowing(first)).unwrap();
         workspace.apply().await.unwrap().succeeds();
@@ -178,8 +179,8 @@ async fn replaces_many_cidr_blocks_at_once() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn deregisters_a_worker_before_it_terminates_it() {
+#[acceptance]
+async fn deregisters_a_worker_before_it_terminates_it(kind: Kind) {
     const DRAINING: Duration = Duration::from_secs(4);
     let mut config = SandboxConfig::default();
     config.aws.timing.deregistration = DRAINING;
@@ -191,7 +192,7 @@ async fn deregisters_a_worker_before_it_terminates_it() {
             it.extra = "ingress = true".to_owned();
         })
     };
-    let workspace = world.workspace(Kind::Terraform, &cluster(2));
+    let workspace = world.workspace(kind, &cluster(2));
     workspace.apply().await.unwrap().succeeds();
     let before = world.ledger().newest();
     workspace.write("main.tf", &cluster(1).hcl()).unwrap();

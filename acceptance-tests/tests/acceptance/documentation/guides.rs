@@ -17,7 +17,7 @@ use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Workspace};
 use regex::Regex;
 
-use crate::world::{World, tool};
+use crate::harness::world::{World, tool};
 
 /// What differs from run to run: a pattern, and the text that replaces it on both sides.
 const VARYING: &[(&str, &str)] = &[
@@ -114,10 +114,6 @@ async fn run(workspace: &Workspace, command: &str, shown: &[String]) {
     let terraform = workspace.tool().program.parent().unwrap().to_str().unwrap();
     let arguments = ["-c", SHELL, "bash", command, &typed.join("\n"), terraform];
     let outcome = workspace.start_program(Path::new("bash"), &arguments).unwrap().finish(workspace.limit()).await.unwrap();
-    if outcome.code == Some(127) && command.starts_with("kubectl ") {
-        eprintln!("skipped: `{command}` in a guide: there is no kubectl");
-        return;
-    }
     let fails = shown.iter().any(|line| line.contains("Error: "));
     assert_eq!(outcome.code == Some(0), !fails, "$ {command}\n{}", outcome.stdout);
     let output: Vec<String> = outcome.stdout.lines().map(str::to_owned).collect();
@@ -157,16 +153,19 @@ async fn follow(guide: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Python and kubectl"]
 async fn upgrades() {
     follow("upgrades.md").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Python and kubectl"]
 async fn cluster_access() {
     follow("cluster-access.md").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Python and kubectl"]
 async fn resizing() {
     follow("resizing.md").await;
 }

@@ -2,12 +2,9 @@
 
 use std::fs;
 
-use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::tool::repository;
 use serde_json::Value as Json;
 use talos::version::{KubernetesVersion, TalosVersion};
-
-use crate::world::tool;
 
 fn read(path: &str) -> String {
     fs::read_to_string(repository().join(path)).unwrap()
@@ -58,12 +55,6 @@ fn tools_use_the_preferred_versions() {
     let talos = text(&versions, "/talos/preferred");
     let minor = talos.rsplit_once('.').unwrap().0;
     assert!(read(&format!("acceptance-tests/tools/machinery/{minor}.mod")).contains(&format!("machinery {talos}\n")));
-    let output = std::process::Command::new(tool(Kind::OpenTofu).program)
-        .arg("version")
-        .env_remove("TF_CLI_CONFIG_FILE")
-        .output()
-        .unwrap();
-    assert!(String::from_utf8_lossy(&output.stdout).starts_with(&format!("OpenTofu v{opentofu}\n")));
 }
 
 #[test]

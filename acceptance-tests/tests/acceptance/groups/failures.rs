@@ -1,23 +1,24 @@
 //! Groups whose nodes cannot be launched, or whose apply is killed.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::json;
 use tokio::sync::oneshot;
 
-use super::support::{
+use super::pools::{
     ONE_ZONE, PATCH, apply, assert_configured_once, assert_healthy, autoscaling, cluster, groups, instances, policy_with_groups,
     pool, scaling, wait_for_more_calls,
 };
-use crate::assertions;
-use crate::signals::Signal;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::signals::Signal;
+use crate::harness::world::World;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_group_after_kills() {
+#[acceptance]
+async fn resumes_a_group_after_kills(kind: Kind) {
     let world = World::start().await;
     let (without, with) = (cluster(&world, &[]), cluster(&world, &[&pool("spot", &["count = 1", ONE_ZONE, "spot {}"])]));
-    let workspace = world.workspace(Kind::OpenTofu, &with);
+    let workspace = world.workspace(kind, &with);
     let assert_one_group = async |place: &str, created: usize| {
         workspace.plan().await.unwrap().is_empty_plan();
         let counts = world.inventory().await.counts();
@@ -68,8 +69,8 @@ async fn resumes_a_group_after_kills() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn explains_why_nodes_cannot_be_launched() {
+#[acceptance]
+async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
     let world = World::start().await;
     let without = |sid: &str| {
         let mut policy = policy_with_groups();
@@ -77,7 +78,7 @@ async fn explains_why_nodes_cannot_be_launched() {
         Some(policy)
     };
     let spot = pool("spot", &["count = 1", ONE_ZONE, "spot {}"]);
-    let workspace = world.workspace(Kind::OpenTofu, &cluster(&world, &[&spot]));
+    let workspace = world.workspace(kind, &cluster(&world, &[&spot]));
     world.aws().set_policy(without("FirstGroupOfTheAccount"));
     let words = ["create-service-linked-role --aws-service-name autoscaling.amazonaws.com", "autoscaling_role_arn"];
     workspace.apply().await.unwrap().fails().says(&words);
@@ -126,11 +127,11 @@ async fn explains_why_nodes_cannot_be_launched() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement() {
+#[acceptance]
+async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: Kind) {
     let world = World::start().await;
     let elastic = |lines: &str| pool("elastic", &["count = 1", ONE_ZONE, lines, &autoscaling(0, 3)]);
-    let workspace = world.workspace(Kind::Terraform, &cluster(&world, &[&elastic("spot {}")]));
+    let workspace = world.workspace(kind, &cluster(&world, &[&elastic("spot {}")]));
     workspace.apply().await.unwrap().succeeds();
     let old = instances(&world, "elastic").await;
 
@@ -164,10 +165,10 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn plans_refuse_pools_that_cannot_work() {
+#[acceptance]
+async fn plans_refuse_pools_that_cannot_work(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &cluster(&world, &[]));
+    let workspace = world.workspace(kind, &cluster(&world, &[]));
     let refuses = async |hcl: String, errors: &[&str]| {
         workspace.write("main.tf", &hcl).unwrap();
         let outcome = workspace.plan().await.unwrap().fails();

@@ -1,25 +1,24 @@
-//! Spot and autoscaling pools, whose nodes Auto Scaling groups launch.
-
-mod failures;
-mod support;
+//! Pools that are created, changed, imported and removed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
-use self::support::{
+use super::pools::{
     ONE_ZONE, PATCH, TWO_ZONES, add_pods, apply, assert_drained_first, assert_healthy, assert_metadata_is_for_the_host_network,
     autoscaling, cluster, groups, ingress_targets, instances, nodes, policy_with_groups, pool, scaling, sizes,
     wait_for_more_calls,
 };
-use crate::assertions;
-use crate::import::import_region_and_cluster;
-use crate::permissions::{POOLS, assert_calls_equal, documented_policy};
-use crate::world::{World, is_change};
+use crate::harness::assertions;
+use crate::harness::imports::import_region_and_cluster;
+use crate::harness::policies::{POOLS, assert_calls_equal, documented_policy};
+use crate::harness::world::{World, is_change};
 
+#[acceptance]
 async fn creates_changes_and_destroys_pools(kind: Kind) {
     let world = World::start().await;
     world.aws().set_policy(Some(policy_with_groups()));
@@ -137,19 +136,9 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
     assert_calls_equal(&world, POOLS);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_changes_and_destroys_pools_with_terraform() {
-    creates_changes_and_destroys_pools(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_changes_and_destroys_pools_with_opentofu() {
-    creates_changes_and_destroys_pools(Kind::OpenTofu).await;
-}
-
 /// The sandbox reports a kubelet that is newer than an API server as a violation.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade() {
+#[acceptance]
+async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
     let world = World::start().await;
     let versions = |talos: &str, kubernetes: &str| {
         let lines =
@@ -159,7 +148,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade() {
         configuration.with_cluster(|it| (it.talos_version, it.kubernetes_version) = (talos.to_owned(), kubernetes.to_owned()))
     };
     let old = versions("v1.13.9", "1.35.4");
-    let mut workspace = world.workspace(Kind::Terraform, &old);
+    let mut workspace = world.workspace(kind, &old);
     workspace.allow(Duration::from_mins(5));
     apply(&workspace, &old).await;
 
@@ -190,11 +179,11 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn converts_imports_and_removes_pools() {
+#[acceptance]
+async fn converts_imports_and_removes_pools(kind: Kind) {
     let world = World::start().await;
     let plain = cluster(&world, &[&pool("web", &["count = 2"])]);
-    let workspace = world.workspace(Kind::Terraform, &plain);
+    let workspace = world.workspace(kind, &plain);
     apply(&workspace, &plain).await;
     assert_eq!(world.ledger().calls().iter().filter(|call| call.service == "autoscaling").count(), 0);
 
@@ -257,8 +246,8 @@ async fn converts_imports_and_removes_pools() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_private_cluster_gets_the_integration_for_its_spot_pool() {
+#[acceptance]
+async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
     let world = World::start().await;
     let with = |integration: &str, zones: &str| {
         let restricted = "public_endpoint = true\nkubernetes_api_allowed_cidrs = [\"127.0.0.1/32\"]\ntalos_api_allowed_cidrs = [\"127.0.0.1/32\"]";
@@ -270,7 +259,7 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool() {
             it.extra = format!("cloud_integration = {integration}\ningress = true\n{restricted}\n{spot}");
         })
     };
-    let workspace = world.workspace(Kind::OpenTofu, &with("false", ""));
+    let workspace = world.workspace(kind, &with("false", ""));
     workspace.apply().await.unwrap().succeeds().warns(&["Interrupted nodes of pool `spot` stay in Kubernetes"]);
     let old = instances(&world, "spot").await;
 

@@ -7,10 +7,10 @@ use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::{Value as Json, json};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::permissions::{INTEGRATION, NETWORKS, POOLS, policy_for};
-use crate::world::{World, was_applied};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::policies::{INTEGRATION, NETWORKS, POOLS, policy_for};
+use crate::harness::world::{World, was_applied};
 
 pub(super) const ONE_ZONE: &str = "zones = [\"us-east-1a\"]";
 pub(super) const TWO_ZONES: &str = "zones = [\"us-east-1a\", \"us-east-1b\"]";

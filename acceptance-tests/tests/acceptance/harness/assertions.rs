@@ -7,8 +7,8 @@ use sandbox::cli_config;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
-use crate::machinery::Machinery;
-use crate::world::{Inventory, World, was_applied};
+use super::world::{Inventory, World, was_applied};
+use test_support::machinery::Machinery;
 
 /// Returns the attributes of the cluster in the state.
 pub(crate) async fn cluster(workspace: &Workspace) -> Json {
@@ -196,10 +196,10 @@ pub(crate) async fn python(script: &str, env: Vec<(String, String)>) -> Vec<u8> 
     sandbox::python::run_script(script, &env).await.unwrap_or_else(|error| panic!("{error}")).into_bytes()
 }
 
-/// Asserts that Talos' own library accepts the configs of all nodes without warnings. Skipped if there is no library.
+/// Asserts that Talos' own library accepts the configs of all nodes without warnings. Real nodes check that themselves.
 pub(crate) fn valid_configs(world: &World) {
     let Some(nodes) = world.nodes() else { return };
-    let Some(mut library) = Machinery::all("machine configs against Talos' own library").pop() else { return };
+    let mut library = Machinery::newest();
     let configs = nodes.configs();
     assert!(!configs.is_empty());
     for (number, config) in configs.iter().enumerate() {

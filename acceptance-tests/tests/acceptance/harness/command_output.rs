@@ -1,10 +1,11 @@
 //! Tests of the code that runs Terraform and OpenTofu and reads their output.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Error, Kind, Workspace, process};
 use std::time::Duration;
 
-use crate::world::tool;
+use super::world::tool;
 
 const CONFIGURATION: &str = r#"
 variable "wanted" {
@@ -28,7 +29,8 @@ fn workspace(kind: Kind) -> Workspace {
     workspace
 }
 
-async fn reads_outcomes(kind: Kind) {
+#[acceptance(smoke)]
+async fn reads_the_output(kind: Kind) {
     let workspace = workspace(kind);
     let plan = workspace.plan().await.unwrap().has_changes();
     assert_eq!(plan.planned().get("terraform_data.thing").map(String::as_str), Some("create"));
@@ -46,19 +48,9 @@ async fn reads_outcomes(kind: Kind) {
     assert!(workspace.attributes("terraform_data.thing").await.unwrap().is_null());
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn reads_the_output_of_terraform() {
-    reads_outcomes(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn reads_the_output_of_opentofu() {
-    reads_outcomes(Kind::OpenTofu).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn kills_a_hanging_command_and_its_children() {
-    let workspace = workspace(Kind::Terraform);
+#[acceptance]
+async fn kills_a_hanging_command_and_its_children(kind: Kind) {
+    let workspace = workspace(kind);
     let hanging = r#"
 resource "terraform_data" "hangs" {
   provisioner "local-exec" {

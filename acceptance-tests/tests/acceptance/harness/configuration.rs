@@ -1,5 +1,7 @@
 //! Terraform configurations for tests.
 
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
 use std::fmt::Write as _;
 
 /// A Terraform configuration. The `extra` fields are additional HCL for the blocks.
@@ -167,4 +169,17 @@ resource "inferadb_fdb_backup" "demo" {{
         }
         hcl
     }
+}
+
+/// Returns a patch with an inline manifest of random text, which cannot be compressed.
+pub(crate) fn large_manifest(bytes: usize) -> String {
+    let noise: String = (0_u32..).flat_map(|block| hex(&Sha256::digest(block.to_be_bytes()))).take(bytes).collect();
+    let manifest =
+        format!("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: noise\n  namespace: kube-system\ndata:\n  noise: {noise}\n");
+    let patch = json!({ "cluster": { "inlineManifests": [{ "name": "noise", "contents": manifest }] } });
+    format!("config_patches = [jsonencode({patch})]")
+}
+
+fn hex(digest: &[u8]) -> Vec<char> {
+    digest.iter().flat_map(|byte| format!("{byte:02x}").chars().collect::<Vec<_>>()).collect()
 }

@@ -1,9 +1,8 @@
 //! Docker engines for tests.
 //!
-//! `scripts/with-docker.sh` starts an engine with images of simulated nodes. To run the same tests with real Talos nodes, see
+//! `cargo xtask test` starts an engine with images of simulated nodes. To run the same tests with real Talos nodes, see
 //! docs/testing-on-real-talos.md.
 
-use std::io::Write as _;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,7 +12,7 @@ use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
 use sandbox::nodes::{NodeHost, Timing};
 
-use crate::configuration::{Cluster, Configuration};
+use super::configuration::{Cluster, Configuration};
 
 /// Maximum number of tests that use an engine at the same time.
 const NUMBERS: u8 = 40;
@@ -21,6 +20,8 @@ const NUMBERS: u8 = 40;
 const NUMBER_PORT: u16 = 40_017;
 /// Talos version of real nodes if the image has no version tag.
 const TALOS: &str = "v1.14.1";
+/// Talos version of `INFERADB_TEST_OLDER_TALOS_IMAGE`.
+pub(crate) const OLDER_TALOS: &str = "v1.13.9";
 
 /// A Docker engine. Each test has its own number, and thus its own names, networks and ports.
 pub(crate) struct Engine {
@@ -29,36 +30,45 @@ pub(crate) struct Engine {
     pub(crate) nodes: Option<NodeHost>,
     containers: Option<ContainerNodes>,
     number: u8,
-    held: Option<TcpListener>,
-}
-
-impl Drop for Engine {
-    /// Keeps the number reserved after a failed test, because its containers may still exist.
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            std::mem::forget(self.held.take());
-        }
-    }
+    _held: TcpListener,
 }
 
 fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
+pub(crate) fn required(name: &str) -> String {
+    variable(name).unwrap_or_else(|| panic!("{name} is not set. Run this test with `cargo xtask test`."))
+}
+
+/// Returns whether a failed test has left the network of this number on the engine.
+fn has_leftovers(host: &str, number: u8) -> bool {
+    let label = format!("label=inferadb.com/environment={}", environment(number));
+    !docker(host, &["network", "ls", "--quiet", "--filter", &label]).is_empty()
+}
+
+fn environment(number: u8) -> String {
+    format!("test{number}")
+}
+
+fn docker(host: &str, arguments: &[&str]) -> String {
+    let output = Command::new("docker").env("DOCKER_HOST", host).args(arguments).output().unwrap();
+    assert!(output.status.success(), "docker {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap().trim().to_owned()
+}
+
 impl Engine {
-    /// Connects to the engine in `INFERADB_TEST_DOCKER_HOST`. If it is not set, reports the test as skipped and returns `None`.
-    pub(crate) fn open() -> Option<Self> {
-        let Some(host) = variable("INFERADB_TEST_DOCKER_HOST") else {
-            let why = variable("INFERADB_TEST_NO_DOCKER").unwrap_or_else(|| "INFERADB_TEST_DOCKER_HOST is not set".to_owned());
-            // Written to stderr directly, because `scripts/test.sh` counts these lines.
-            let _ = writeln!(std::io::stderr(), "skipped: acceptance tests on Docker: {why}");
-            return None;
-        };
+    /// Connects to the engine in `INFERADB_TEST_DOCKER_HOST`.
+    pub(crate) fn open() -> Self {
+        let host = required("INFERADB_TEST_DOCKER_HOST");
         let socket = host.strip_prefix("unix://").map(PathBuf::from);
         let socket = socket.unwrap_or_else(|| panic!("INFERADB_TEST_DOCKER_HOST is `{host}`: expected a socket, `unix://…`"));
         let try_number =
             |number: u8| Some((number, TcpListener::bind((Ipv4Addr::new(127, 255, 100 + number, 1), NUMBER_PORT)).ok()?));
-        let (number, held) = (0..NUMBERS).find_map(try_number).expect("a number that no other test has");
+        let (number, held) = (0..NUMBERS)
+            .filter_map(try_number)
+            .find(|(number, _)| !has_leftovers(&host, *number))
+            .expect("a number that no other test has");
         let ledger = Ledger::new();
         let played = variable("INFERADB_TEST_TALOS_WORLD").map(|world| {
             let nodes = NodeHost::new(ledger.clone(), Timing::default());
@@ -71,12 +81,12 @@ impl Engine {
         if nodes.is_some() {
             way.report_cgroups(2);
         }
-        Some(Self { way, nodes, containers, number, held: Some(held) })
+        Self { way, nodes, containers, number, _held: held }
     }
 
     /// Returns the environment of this test. Its name is part of all names on the engine.
     pub(crate) fn environment(&self) -> String {
-        format!("test{}", self.number)
+        environment(self.number)
     }
 
     pub(crate) fn cidr(&self) -> String {
@@ -89,9 +99,7 @@ impl Engine {
 
     /// Returns the output of `docker ARGUMENTS`.
     pub(crate) fn docker(&self, arguments: &[&str]) -> String {
-        let output = Command::new("docker").env("DOCKER_HOST", self.way.host()).args(arguments).output().unwrap();
-        assert!(output.status.success(), "docker {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stdout).unwrap().trim().to_owned()
+        docker(&self.way.host(), arguments)
     }
 
     /// Returns the ledger's name for the node with this address.

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use acceptance_tests::terraform::tool::repository;
 use serde_json::{Value as Json, json};
 
-use crate::world::World;
+use super::world::World;
 
 /// The policies, by the headings of their sections.
-pub(super) const BASE: &str = "Regions and clusters";
+pub(crate) const BASE: &str = "Regions and clusters";
 pub(crate) const NETWORKS: &str = "New networks";
-pub(super) const PRIVATE: &str = "Private regions";
-pub(super) const DNS: &str = "DNS records";
+pub(crate) const PRIVATE: &str = "Private regions";
+pub(crate) const DNS: &str = "DNS records";
 pub(crate) const INTEGRATION: &str = "Cloud integration";
 pub(crate) const IMAGES: &str = "Images with extensions";
 pub(crate) const SNAPSHOTS: &str = "Snapshots of etcd";
@@ -69,7 +69,7 @@ pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
     unused.retain(|permission| !used.contains(permission) && !NOT_RECORDED.contains(&permission.as_str()));
     assert!(
         denied.is_empty() && unused.is_empty(),
-        "the policy `{heading}` in templates/guides/aws-permissions.md differs from the calls\n\
+        "the policy `{heading}` in docs/guides/aws-permissions.md differs from the calls\n\
          called, but not allowed: {denied:#?}\nallowed, but not called: {unused:#?}"
     );
 }

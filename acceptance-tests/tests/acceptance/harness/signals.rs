@@ -6,7 +6,7 @@ use acceptance_tests::terraform::{Outcome, Workspace, process};
 use sandbox::ledger::Matcher;
 use tokio::sync::{oneshot, watch};
 
-use crate::world::World;
+use super::world::World;
 
 /// A signal, and the processes that get it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,14 +9,14 @@ use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
 use sandbox::{Object, Sandbox, SandboxConfig};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::docker::Engine;
+use super::assertions;
+use super::configuration::Configuration;
+use super::engine::{Engine, OLDER_TALOS, required};
 
 /// Label of containers with their address in the region's network.
 const ADDRESS: &str = "inferadb.com/address";
 /// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's CAs takes a debug build 0.1 s each time.
-const TRUSTED_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/acceptance/unused-ca.crt");
+const TRUSTED_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/acceptance/harness/unused-ca.crt");
 /// Timeout of Terraform commands with real nodes, which pull images.
 const REAL_NODES: Duration = Duration::from_mins(30);
 
@@ -56,12 +56,23 @@ impl World {
         Self { stage: Stage::Aws(Sandbox::start(config).await.unwrap()) }
     }
 
-    /// Starts a cloud of this type. If there is no Docker engine, reports the test as skipped and returns `None`.
-    pub(crate) async fn start_on(cloud: Cloud) -> Option<Self> {
+    /// Starts a cloud of this type.
+    pub(crate) async fn start_on(cloud: Cloud) -> Self {
         match cloud {
-            Cloud::Aws => Some(Self::start().await),
-            Cloud::Docker => Engine::open().map(|engine| Self { stage: Stage::Docker(engine) }),
+            Cloud::Aws => Self::start().await,
+            Cloud::Docker => Self { stage: Stage::Docker(Engine::open()) },
         }
+    }
+
+    /// Connects to the Docker engine. Also returns a cluster before and after an upgrade from [`OLDER_TALOS`].
+    pub(crate) async fn before_a_talos_upgrade_on_docker() -> (Self, Configuration, Configuration) {
+        let world = Self::start_on(Cloud::Docker).await;
+        let after = world.cluster();
+        let before = after.clone().with_cluster(|it| {
+            it.talos_version = OLDER_TALOS.to_owned();
+            it.image = Some(required("INFERADB_TEST_OLDER_TALOS_IMAGE"));
+        });
+        (world, before, after)
     }
 
     /// Returns the sandbox of AWS. Panics on Docker.

@@ -1,14 +1,15 @@
 //! The cloud controller manager, the roles of nodes, and the objects that controllers create.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::import::import_region_and_cluster;
-use crate::permissions::documented_policy;
-use crate::world::World;
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_region_and_cluster;
+use crate::harness::policies::documented_policy;
+use crate::harness::world::World;
 
 const CLUSTER_TAG: &str = "kubernetes.io/cluster/test-nyc1-demo";
 
@@ -46,11 +47,11 @@ async fn profiles(world: &World) -> Json {
     serde_json::from_str(&world.run_boto3(script).await).unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn initializes_nodes_and_follows_the_kubernetes_version() {
+#[acceptance]
+async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     let world = World::start().await;
     let at = |version: &str| configuration(&world, "").with_cluster(|it| version.clone_into(&mut it.kubernetes_version));
-    let workspace = world.workspace(Kind::OpenTofu, &at("1.35.4"));
+    let workspace = world.workspace(kind, &at("1.35.4"));
     workspace.apply().await.unwrap().succeeds();
     nodes_are_initialized(&workspace).await;
     assert_eq!(assertions::node_objects(&workspace).await, world.inventory().await.machines());
@@ -86,11 +87,11 @@ async fn initializes_nodes_and_follows_the_kubernetes_version() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn drained_nodes_are_excluded_from_the_load_balancers_of_services() {
+#[acceptance]
+async fn drained_nodes_are_excluded_from_the_load_balancers_of_services(kind: Kind) {
     const LABEL: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &configuration(&world, ""));
+    let workspace = world.workspace(kind, &configuration(&world, ""));
     workspace.apply().await.unwrap().succeeds();
     let worker = cluster(&workspace).await["nodes"]["general-0"]["instance_id"].as_str().unwrap().to_owned();
     let label = async || {
@@ -105,11 +106,11 @@ async fn drained_nodes_are_excluded_from_the_load_balancers_of_services() {
     assert_eq!(label().await, Json::Null);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn instance_profiles_change_in_place() {
+#[acceptance]
+async fn instance_profiles_change_in_place(kind: Kind) {
     const BOUNDARY: &str = "arn:aws:iam::123456789012:policy/boundary";
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &configuration(&world, ""));
+    let workspace = world.workspace(kind, &configuration(&world, ""));
     workspace.apply().await.unwrap().succeeds();
     let (instances, managed) = (world.inventory().await.machines(), profiles(&world).await);
 
@@ -190,10 +191,10 @@ pub(crate) async fn remaining_kinds(world: &World) -> Vec<String> {
     world.inventory().await.0.into_iter().map(|object| object.kind).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn destroy_deletes_volumes_if_that_was_applied_before() {
+#[acceptance]
+async fn destroy_deletes_volumes_if_that_was_applied_before(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &configuration(&world, ""));
+    let workspace = world.workspace(kind, &configuration(&world, ""));
     workspace.apply().await.unwrap().succeeds();
     create_objects_of_controllers(&world, &cluster(&workspace).await).await;
     world.aws().set_policy(Some(documented_policy()));
@@ -209,10 +210,10 @@ async fn destroy_deletes_volumes_if_that_was_applied_before() {
     assert_eq!(remaining_kinds(&world).await, ["volume"], "only that of the other cluster is left");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_plan_reports_what_would_keep_nodes_from_working() {
+#[acceptance]
+async fn the_plan_reports_what_would_keep_nodes_from_working(kind: Kind) {
     let world = World::start().await;
-    let plan = async |configuration: Configuration| world.workspace(Kind::Terraform, &configuration).plan().await.unwrap();
+    let plan = async |configuration: Configuration| world.workspace(kind, &configuration).plan().await.unwrap();
     let issuer = r#"yamlencode({ apiVersion = "v1alpha1", kind = "KubeServiceAccountConfig", issuer = { issuerURL = "https://example.com" } })"#;
     let patched = configuration(&world, "").with_cluster(|it| it.control_plane_extra = format!("config_patches = [{issuer}]"));
     plan(patched).await.fails().says(&["conflicts with `cloud_integration`", "`oidc_issuer_url`"]);

@@ -1,15 +1,16 @@
 //! Enabling `cloud_integration` on a running cluster.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use crate::assertions::{self, cluster};
-use crate::cloud_controller::{create_objects_of_controllers, nodes_are_initialized, remaining_kinds};
-use crate::cloud_integration::{AWS, BACKUP, assume, create_role};
-use crate::configuration::Configuration;
-use crate::import::import_region_and_cluster;
-use crate::permissions::documented_policy;
-use crate::world::World;
+use super::cloud_controller::{create_objects_of_controllers, nodes_are_initialized, remaining_kinds};
+use super::pod_roles::{AWS, BACKUP, assume, create_role};
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_region_and_cluster;
+use crate::harness::policies::documented_policy;
+use crate::harness::world::World;
 
 fn configuration(world: &World, talos: &str, enabled: bool) -> Configuration {
     Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -38,6 +39,7 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
 }
 
 /// With Talos v1.13, the issuers are an argument of the API server.
+#[acceptance]
 async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, "v1.13.9", false));
@@ -73,21 +75,11 @@ async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
     assert_eq!(remaining_kinds(&world).await, ["volume"; 2], "the listed one, and that of another cluster");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn enables_it_in_place_and_destroys_all_but_volumes_with_terraform() {
-    enables_it_in_place_and_destroys_all_but_volumes(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn enables_it_in_place_and_destroys_all_but_volumes_with_opentofu() {
-    enables_it_in_place_and_destroys_all_but_volumes(Kind::OpenTofu).await;
-}
-
 /// Since Talos v1.14, the issuers have a document of their own.
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed() {
+#[acceptance]
+async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &configuration(&world, "v1.14.1", false));
+    let workspace = world.workspace(kind, &configuration(&world, "v1.14.1", false));
     workspace.apply().await.unwrap().succeeds();
     let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap().to_owned();
 
@@ -106,11 +98,11 @@ async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn requires_talos_1_13() {
+#[acceptance]
+async fn requires_talos_1_13(kind: Kind) {
     let world = World::start().await;
     let small = |talos, enabled| configuration(&world, talos, enabled).with_cluster(|it| (it.control_plane, it.workers) = (1, 0));
-    let workspace = world.workspace(Kind::Terraform, &small("v1.12.0", false));
+    let workspace = world.workspace(kind, &small("v1.12.0", false));
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &small("v1.13.9", true).hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&["`cloud_integration` cannot be enabled yet", "First upgrade to Talos v1.13"]);

@@ -1,14 +1,15 @@
 //! Clusters whose pods use AWS.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
 
-use crate::assertions::cluster;
-use crate::configuration::Configuration;
-use crate::import::import_region_and_cluster;
-use crate::permissions::documented_policy;
-use crate::world::World;
+use crate::harness::assertions::cluster;
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_region_and_cluster;
+use crate::harness::policies::documented_policy;
+use crate::harness::world::World;
 
 /// Returns a cluster with one node.
 fn configuration(world: &World, extra: &str) -> Configuration {
@@ -47,11 +48,11 @@ pub(crate) async fn assume(world: &World, cluster: &Json, (namespace, name): (&s
 pub(crate) const BACKUP: (&str, &str) = ("velero", "backup");
 pub(crate) const AWS: &str = "sts.amazonaws.com";
 
-#[tokio::test(flavor = "multi_thread")]
-async fn pods_assume_roles() {
+#[acceptance]
+async fn pods_assume_roles(kind: Kind) {
     let world = World::start().await;
     world.aws().set_policy(Some(documented_policy()));
-    let workspace = world.workspace(Kind::Terraform, &configuration(&world, "tags = { team = \"platform\" }"));
+    let workspace = world.workspace(kind, &configuration(&world, "tags = { team = \"platform\" }"));
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     world.aws().set_policy(None);
@@ -84,11 +85,11 @@ async fn pods_assume_roles() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn accounts_without_public_buckets_use_another_web_server() {
+#[acceptance]
+async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
     let world = World::start().await;
     world.aws().set_public_buckets_blocked(true);
-    let workspace = world.workspace(Kind::OpenTofu, &configuration(&world, ""));
+    let workspace = world.workspace(kind, &configuration(&world, ""));
     workspace.plan().await.unwrap().fails().says(&["The account blocks public buckets", "oidc_issuer_url"]);
 
     let issuer = "https://oidc.example.com/demo";
@@ -108,11 +109,11 @@ async fn accounts_without_public_buckets_use_another_web_server() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_the_issuer_with_the_cluster() {
+#[acceptance]
+async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     let world = World::start().await;
     // An import does not find pools without nodes.
-    let first = world.workspace(Kind::OpenTofu, &configuration(&world, "").with_cluster(|it| it.workers = 1));
+    let first = world.workspace(kind, &configuration(&world, "").with_cluster(|it| it.workers = 1));
     first.apply().await.unwrap().succeeds();
     let created = cluster(&first).await;
     let second = first.copy().unwrap();
@@ -128,10 +129,10 @@ async fn imports_the_issuer_with_the_cluster() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_the_issuer_after_the_provider_was_killed() {
+#[acceptance]
+async fn resumes_the_issuer_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &configuration(&world, ""));
+    let workspace = world.workspace(kind, &configuration(&world, ""));
     world.kill_provider_at(&workspace, Matcher::cloud("iam", "CreateInstanceProfile")).await;
     // The bucket is created at the same time.
     world.kill_provider_at(&workspace, Matcher::cloud("iam", "CreateOpenIDConnectProvider")).await;

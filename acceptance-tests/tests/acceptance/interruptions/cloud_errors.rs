@@ -1,11 +1,12 @@
 //! If the cloud refuses a request, the apply shows the cloud's message and keeps what exists in the state. The next apply resumes it.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 async fn resumes_with_a_higher_quota(kind: Kind, lifecycle: &str) {
     let world = World::start().await;
@@ -36,22 +37,22 @@ async fn resumes_with_a_higher_quota(kind: Kind, lifecycle: &str) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_a_quota_error() {
-    resumes_with_a_higher_quota(Kind::Terraform, "").await;
+#[acceptance]
+async fn resumes_after_a_quota_error(kind: Kind) {
+    resumes_with_a_higher_quota(kind, "").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_a_quota_error_with_create_before_destroy() {
-    resumes_with_a_higher_quota(Kind::OpenTofu, "lifecycle {\n    create_before_destroy = true\n  }").await;
+#[acceptance]
+async fn resumes_after_a_quota_error_with_create_before_destroy(kind: Kind) {
+    resumes_with_a_higher_quota(kind, "lifecycle {\n    create_before_destroy = true\n  }").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_the_creation_of_a_protected_cluster() {
+#[acceptance]
+async fn resumes_the_creation_of_a_protected_cluster(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr());
     let protected = configuration.clone().with_cluster(|cluster| cluster.extra = "deletion_protection = true".to_owned());
-    let workspace = world.workspace(Kind::Terraform, &protected);
+    let workspace = world.workspace(kind, &protected);
     world.aws().set_instance_quota(Some(3));
     workspace.apply().await.unwrap().fails();
     let kept = world.inventory().await.machines();
@@ -67,14 +68,14 @@ async fn resumes_the_creation_of_a_protected_cluster() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn destroys_a_cluster_that_is_protected_but_unfinished() {
+#[acceptance]
+async fn destroys_a_cluster_that_is_protected_but_unfinished(kind: Kind) {
     let world = World::start().await;
     let protected = Configuration::cluster(world.cidr()).with_cluster(|cluster| {
         (cluster.control_plane, cluster.workers) = (1, 0);
         cluster.extra = "deletion_protection = true".to_owned();
     });
-    let workspace = world.workspace(Kind::Terraform, &protected);
+    let workspace = world.workspace(kind, &protected);
     // The region is finished first.
     let finish = Matcher::cloud("ec2", "CreateTags").with("Tag.1.Value", "finished").after(1);
     let fault = Fault::Refuse { code: "UnauthorizedOperation".to_owned(), message: "No more tags.".to_owned() };
@@ -86,10 +87,10 @@ async fn destroys_a_cluster_that_is_protected_but_unfinished() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn destroys_everything_after_a_quota_error() {
+#[acceptance]
+async fn destroys_everything_after_a_quota_error(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     world.aws().set_instance_quota(Some(3));
     workspace.apply().await.unwrap().fails();
     assert_eq!(world.inventory().await.machines().len(), 3);
@@ -97,10 +98,10 @@ async fn destroys_everything_after_a_quota_error() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn shows_the_clouds_message_for_a_missing_permission() {
+#[acceptance]
+async fn shows_the_clouds_message_for_a_missing_permission(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     let denied = world.aws().deny("elasticloadbalancing", "CreateLoadBalancer");
     workspace
         .apply()
@@ -116,10 +117,10 @@ async fn shows_the_clouds_message_for_a_missing_permission() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_a_tainted_cluster() {
+#[acceptance]
+async fn replaces_a_tainted_cluster(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let before = world.inventory().await;

@@ -2,19 +2,20 @@
 
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::docker_engine;
 use sandbox::ledger::Matcher;
 
-use crate::assertions;
-use crate::signals::Signal;
-use crate::world::{Cloud, World};
+use crate::harness::assertions;
+use crate::harness::signals::Signal;
+use crate::harness::world::{Cloud, World};
 
 /// Maximum time until an interrupted apply stops.
 const ENDS_WITHIN: Duration = Duration::from_secs(2);
 
 async fn stops_quickly_and_resumes((kind, cloud): (Kind, Cloud), at: Matcher) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let workspace = world.workspace(kind, &world.cluster());
     let (outcome, sent) = world.signal_at(&workspace, &["apply", "-json", "-auto-approve"], Signal::CtrlC, at).await;
     let took = sent.unwrap().at.elapsed();
@@ -32,19 +33,19 @@ async fn stops_quickly_and_resumes((kind, cloud): (Kind, Cloud), at: Matcher) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_within_two_seconds_during_the_creation_of_instances() {
-    stops_quickly_and_resumes((Kind::Terraform, Cloud::Aws), Matcher::cloud("ec2", "RunInstances").after(2)).await;
+#[acceptance]
+async fn stops_within_two_seconds_during_the_creation_of_instances(kind: Kind) {
+    stops_quickly_and_resumes((kind, Cloud::Aws), Matcher::cloud("ec2", "RunInstances").after(2)).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_within_two_seconds_after_the_bootstrap() {
-    stops_quickly_and_resumes((Kind::OpenTofu, Cloud::Aws), Matcher::talos("Bootstrap")).await;
+#[acceptance]
+async fn stops_within_two_seconds_after_the_bootstrap(kind: Kind) {
+    stops_quickly_and_resumes((kind, Cloud::Aws), Matcher::talos("Bootstrap")).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_within_two_seconds_during_the_creation_of_containers() {
+#[acceptance(docker)]
+async fn stops_within_two_seconds_during_the_creation_of_containers(kind: Kind) {
     // After the two load balancers and two nodes.
     let at = Matcher::cloud(docker_engine::SERVICE, "POST /containers/create").after(3);
-    stops_quickly_and_resumes((Kind::OpenTofu, Cloud::Docker), at).await;
+    stops_quickly_and_resumes((kind, Cloud::Docker), at).await;
 }

@@ -1,25 +1,19 @@
 //! If Terraform or the provider is killed at any time, the next apply resumes without creating anything twice.
 
-mod upgrade;
-
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, process};
 use sandbox::ledger::{Matcher, Outcome};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::import::import_as_printed;
-use crate::signals::Signal;
-use crate::world::{Cloud, World};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_as_printed;
+use crate::harness::signals::Signal;
+use crate::harness::world::{Cloud, World};
 
 /// Maximum time until the provider stops after Terraform was killed.
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// Whether to kill applies at every request, which takes half an hour per test.
-pub(crate) fn kills_at_every_request() -> bool {
-    std::env::var("KILLS").is_ok_and(|kills| kills == "all")
-}
 
 /// Kills the process at up to ten requests that are evenly spread over the apply, from the first to the last. `which` selects some of
 /// them, so that several tests can share them.
@@ -29,7 +23,7 @@ async fn resumes_after_kills(
     which: impl Fn(usize) -> bool,
     configuration: impl Fn(&World) -> Configuration,
 ) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let configuration = configuration(&world);
     let ledger = world.ledger();
 
@@ -116,7 +110,7 @@ fn odd(point: usize) -> bool {
 
 /// If the provider is killed during an update, Terraform loses its private state, which contains the cluster's secrets.
 async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let configuration = world.cluster();
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
@@ -136,52 +130,67 @@ async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_an_update_after_the_provider_was_killed() {
-    resumes_an_update_after_a_kill(Kind::Terraform, Cloud::Aws).await;
+#[acceptance]
+async fn resumes_an_update_after_the_provider_was_killed(kind: Kind) {
+    resumes_an_update_after_a_kill(kind, Cloud::Aws).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_an_update_on_docker_after_the_provider_was_killed() {
-    resumes_an_update_after_a_kill(Kind::OpenTofu, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn resumes_an_update_on_docker_after_the_provider_was_killed(kind: Kind) {
+    resumes_an_update_after_a_kill(kind, Cloud::Docker).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_region_after_the_provider_was_killed() {
-    resumes_after_kills((Kind::Terraform, Cloud::Aws), Signal::KillProvider, even, World::region).await;
+#[acceptance(slow)]
+async fn resumes_a_region_after_the_provider_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, even, World::region).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_region_after_terraform_was_killed() {
-    resumes_after_kills((Kind::OpenTofu, Cloud::Aws), Signal::KillTerraform, odd, World::region).await;
+#[acceptance(slow)]
+async fn resumes_a_region_after_terraform_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, odd, World::region).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_cluster_after_the_provider_was_killed() {
-    resumes_after_kills((Kind::OpenTofu, Cloud::Aws), Signal::KillProvider, even, World::cluster).await;
+#[acceptance(slow)]
+async fn resumes_a_cluster_after_the_provider_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, even, World::cluster).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_cluster_after_terraform_was_killed() {
-    resumes_after_kills((Kind::Terraform, Cloud::Aws), Signal::KillTerraform, odd, World::cluster).await;
+#[acceptance(slow)]
+async fn resumes_a_cluster_after_terraform_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, odd, World::cluster).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_backup_store_after_the_provider_was_killed() {
-    resumes_after_kills((Kind::Terraform, Cloud::Aws), Signal::KillProvider, |point| point % 3 == 0, World::backup).await;
+#[acceptance(slow)]
+async fn resumes_a_backup_store_after_the_provider_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, |point| point % 3 == 0, World::backup).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_cluster_on_docker_after_the_provider_was_killed() {
-    resumes_after_kills((Kind::Terraform, Cloud::Docker), Signal::KillProvider, even, World::cluster).await;
+#[acceptance(docker, slow)]
+async fn resumes_a_cluster_on_docker_after_the_provider_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Docker), Signal::KillProvider, even, World::cluster).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_cluster_on_docker_after_terraform_was_killed() {
-    resumes_after_kills((Kind::OpenTofu, Cloud::Docker), Signal::KillTerraform, odd, World::cluster).await;
+#[acceptance(docker, slow)]
+async fn resumes_a_cluster_on_docker_after_terraform_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Docker), Signal::KillTerraform, odd, World::cluster).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_a_backup_store_on_docker_after_the_provider_was_killed() {
-    resumes_after_kills((Kind::OpenTofu, Cloud::Docker), Signal::KillProvider, |point| point % 3 == 0, World::backup).await;
+#[acceptance(docker, slow)]
+async fn resumes_a_backup_store_on_docker_after_the_provider_was_killed(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Docker), Signal::KillProvider, |point| point % 3 == 0, World::backup).await;
+}
+
+#[acceptance]
+async fn resumes_a_region_that_was_killed_halfway(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, |point| point == 5, World::region).await;
+}
+
+#[acceptance(smoke)]
+async fn resumes_a_cluster_that_was_killed_halfway(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, |point| point == 4, World::cluster).await;
+}
+
+#[acceptance]
+async fn resumes_a_backup_store_that_was_killed_halfway(kind: Kind) {
+    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, |point| point == 6, World::backup).await;
 }

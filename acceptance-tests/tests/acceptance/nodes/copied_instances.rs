@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Copies an instance as "Launch more like this" in the EC2 console does: with its tags, but another client token. Prints the IDs of the
 /// copies. One of them has a lower ID than the original, so that the provider cannot choose by ID.
@@ -29,14 +30,14 @@ async fn copy(world: &World, instance: &str) -> BTreeSet<String> {
     copies.split(',').map(str::to_owned).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn copies_are_reported_and_left_alone() {
+#[acceptance]
+async fn copies_are_reported_and_left_alone(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 1;
     });
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = |name: &str| cluster["nodes"][name]["instance_id"].as_str().unwrap().to_owned();

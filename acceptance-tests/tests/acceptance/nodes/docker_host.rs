@@ -1,12 +1,12 @@
 //! What happens to containers outside Terraform, and what the host must support.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::talos_upgrade;
-use crate::world::{Cloud, World};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::{Cloud, World};
 
 fn small_cluster(world: &World) -> Configuration {
     world.cluster().with_cluster(|it| {
@@ -15,10 +15,10 @@ fn small_cluster(world: &World) -> Configuration {
     })
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_removed_control_plane_container_is_recreated_on_its_disks() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
-    let workspace = world.workspace(Kind::Terraform, &small_cluster(&world));
+#[acceptance(docker)]
+async fn a_removed_control_plane_container_is_recreated_on_its_disks(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
+    let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let kubeconfig = assertions::credentials(&workspace, "kubeconfig").await;
@@ -36,10 +36,10 @@ async fn a_removed_control_plane_container_is_recreated_on_its_disks() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_stopped_container_is_started() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
-    let workspace = world.workspace(Kind::OpenTofu, &small_cluster(&world));
+#[acceptance(docker)]
+async fn a_stopped_container_is_started(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
+    let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let container = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();
@@ -55,21 +55,21 @@ async fn a_stopped_container_is_started() {
 }
 
 /// The new container has the hostname of the lost one, and so its Kubernetes node.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_recreated_worker_is_not_cordoned() {
-    let Some((world, older, _)) = talos_upgrade::older().await else { return };
-    recreates_a_cordoned_worker(&world, &older.with_cluster(|it| (it.control_plane, it.workers) = (1, 1))).await;
+#[acceptance(docker)]
+async fn a_recreated_worker_is_not_cordoned(kind: Kind) {
+    let (world, older, _) = World::before_a_talos_upgrade_on_docker().await;
+    recreates_a_cordoned_worker(kind, &world, &older.with_cluster(|it| (it.control_plane, it.workers) = (1, 1))).await;
 }
 
 /// With Talos v1.14.1, the new node has the address of the lost one, but another name.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_recreated_worker_leaves_no_kubernetes_node_behind() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
-    recreates_a_cordoned_worker(&world, &small_cluster(&world)).await;
+#[acceptance(docker)]
+async fn a_recreated_worker_leaves_no_kubernetes_node_behind(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
+    recreates_a_cordoned_worker(kind, &world, &small_cluster(&world)).await;
 }
 
-async fn recreates_a_cordoned_worker(world: &World, configuration: &Configuration) {
-    let workspace = world.workspace(Kind::Terraform, configuration);
+async fn recreates_a_cordoned_worker(kind: Kind, world: &World, configuration: &Configuration) {
+    let workspace = world.workspace(kind, configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let nodes = assertions::kubernetes_object(&workspace, "/api/v1/nodes").await;
@@ -87,10 +87,10 @@ async fn recreates_a_cordoned_worker(world: &World, configuration: &Configuratio
 }
 
 /// With `unless-stopped`, a load balancer would stay down, because the SIGHUP that reloads its targets counts as a stop by hand.
-#[tokio::test(flavor = "multi_thread")]
-async fn load_balancers_restart_with_the_engine() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
-    let workspace = world.workspace(Kind::OpenTofu, &small_cluster(&world));
+#[acceptance(docker)]
+async fn load_balancers_restart_with_the_engine(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
+    let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.apply().await.unwrap().succeeds();
     let inventory = world.inventory().await;
     let containers = inventory.of("container");
@@ -103,11 +103,11 @@ async fn load_balancers_restart_with_the_engine() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_new_kubernetes_versions_with_cgroup_v1() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
+#[acceptance(docker)]
+async fn refuses_new_kubernetes_versions_with_cgroup_v1(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
     world.docker().way.report_cgroups(1);
-    let workspace = world.workspace(Kind::Terraform, &small_cluster(&world));
+    let workspace = world.workspace(kind, &small_cluster(&world));
     workspace.plan().await.unwrap().fails().says(&["Kubernetes 1.36", "cgroup v1", "systemd.unified_cgroup_hierarchy=1"]);
     world.assert_empty().await;
 }

@@ -1,14 +1,15 @@
 //! Plans show out-of-band changes to a cluster, and applies revert them.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Creates a cluster. Returns the ID of the instance of node `general-0`.
-async fn create_cluster(world: &World) -> (Workspace, String) {
-    let workspace = world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()));
+async fn create_cluster(kind: Kind, world: &World) -> (Workspace, String) {
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap().to_owned();
@@ -26,18 +27,18 @@ async fn assert_repaired(world: &World, workspace: &Workspace) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn recreates_a_terminated_worker() {
+#[acceptance]
+async fn recreates_a_terminated_worker(kind: Kind) {
     let world = World::start().await;
-    let (workspace, instance) = create_cluster(&world).await;
+    let (workspace, instance) = create_cluster(kind, &world).await;
     assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
     assert_repaired(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn recreates_a_terminated_worker_with_a_changed_config() {
+#[acceptance]
+async fn recreates_a_terminated_worker_with_a_changed_config(kind: Kind) {
     let world = World::start().await;
-    let (workspace, instance) = create_cluster(&world).await;
+    let (workspace, instance) = create_cluster(kind, &world).await;
     assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
     let patch = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]";
     let patched = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.to_owned());
@@ -45,10 +46,10 @@ async fn recreates_a_terminated_worker_with_a_changed_config() {
     assert_repaired(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn starts_a_stopped_worker() {
+#[acceptance]
+async fn starts_a_stopped_worker(kind: Kind) {
     let world = World::start().await;
-    let (workspace, instance) = create_cluster(&world).await;
+    let (workspace, instance) = create_cluster(kind, &world).await;
     assertions::ec2(&world, &format!("stop_instances(InstanceIds=['{instance}'])")).await;
     let machines = world.inventory().await.machines();
     assert!(machines.contains(&instance));
@@ -56,10 +57,10 @@ async fn starts_a_stopped_worker() {
     assert_repaired(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn recreates_a_terminated_control_plane_node() {
+#[acceptance]
+async fn recreates_a_terminated_control_plane_node(kind: Kind) {
     let world = World::start().await;
-    let (workspace, _) = create_cluster(&world).await;
+    let (workspace, _) = create_cluster(kind, &world).await;
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
     assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
@@ -67,10 +68,10 @@ async fn recreates_a_terminated_control_plane_node() {
 }
 
 /// Without the lost node, etcd would have no quorum while another one reboots.
-#[tokio::test(flavor = "multi_thread")]
-async fn recreates_a_terminated_control_plane_node_before_others_reboot() {
+#[acceptance]
+async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Kind) {
     let world = World::start().await;
-    let (workspace, _) = create_cluster(&world).await;
+    let (workspace, _) = create_cluster(kind, &world).await;
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
     assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
@@ -83,12 +84,12 @@ async fn recreates_a_terminated_control_plane_node_before_others_reboot() {
     assert_repaired(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn recreates_a_deleted_api_load_balancer() {
+#[acceptance]
+async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
     let world = World::start().await;
     let configuration =
         Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
     let before = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -107,12 +108,12 @@ async fn recreates_a_deleted_api_load_balancer() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy() {
+#[acceptance]
+async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr());
     let protected = configuration.clone().with_cluster(|it| it.extra = "deletion_protection = true".to_owned());
-    let workspace = world.workspace(Kind::OpenTofu, &protected);
+    let workspace = world.workspace(kind, &protected);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     for name in ["control-plane-0", "control-plane-2"] {

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::{Cloud, World};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::{Cloud, World};
 
 /// Makes nodes hang, and their status checks fail for this long. Returns their instance IDs.
 async fn hang(world: &World, workspace: &Workspace, names: &[&str], minutes: u64) -> BTreeSet<String> {
@@ -43,20 +44,20 @@ async fn replaces_an_unhealthy_node(kind: Kind, name: &str) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_an_unhealthy_worker() {
-    replaces_an_unhealthy_node(Kind::Terraform, "general-0").await;
+#[acceptance]
+async fn replaces_an_unhealthy_worker(kind: Kind) {
+    replaces_an_unhealthy_node(kind, "general-0").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_an_unhealthy_control_plane_node() {
-    replaces_an_unhealthy_node(Kind::OpenTofu, "control-plane-1").await;
+#[acceptance]
+async fn replaces_an_unhealthy_control_plane_node(kind: Kind) {
+    replaces_an_unhealthy_node(kind, "control-plane-1").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_nothing_if_several_nodes_are_unhealthy() {
+#[acceptance]
+async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     hang(&world, &workspace, &["control-plane-0", "control-plane-2", "general-0", "general-1"], 30).await;
     let plan = workspace.plan().await.unwrap().is_empty_plan();
@@ -69,10 +70,10 @@ async fn replaces_nothing_if_several_nodes_are_unhealthy() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_rebooted_as_a_learner_joins_etcd_again() {
+#[acceptance]
+async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -89,11 +90,11 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again() {
 }
 
 /// Talos cannot delete the etcd data of a container.
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_a_container_that_can_never_vote_in_etcd() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
-    let Some(nodes) = world.nodes() else { return };
-    let workspace = world.workspace(Kind::Terraform, &world.cluster().with_cluster(|it| it.workers = 0));
+#[acceptance(docker)]
+async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
+    let nodes = world.nodes().expect("only simulated nodes can strand a learner");
+    let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| it.workers = 0));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let address = cluster["nodes"]["control-plane-1"]["private_ip"].as_str().unwrap();
@@ -109,11 +110,11 @@ async fn replaces_a_container_that_can_never_vote_in_etcd() {
 }
 
 /// Terraform plans again during the apply, and the second plan must be the same.
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_that_fail_after_the_plan_are_in_the_next_one() {
+#[acceptance]
+async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1);
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let id = |name: &str| cluster["nodes"][name]["instance_id"].as_str().unwrap();
@@ -133,8 +134,8 @@ async fn nodes_that_fail_after_the_plan_are_in_the_next_one() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_repair_during_an_upgrade_leaves_a_worker_available() {
+#[acceptance]
+async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let with = |talos: &str| {
@@ -143,7 +144,7 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available() {
             it.control_plane = 1;
         })
     };
-    let workspace = world.workspace(Kind::OpenTofu, &with("v1.13.9"));
+    let workspace = world.workspace(kind, &with("v1.13.9"));
     workspace.apply().await.unwrap().succeeds();
     hang(&world, &workspace, &["general-0"], 11).await;
     workspace.write("main.tf", &with("v1.14.1").hcl()).unwrap();
@@ -157,11 +158,10 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_a_node_that_kubernetes_reports_as_unresponsive() {
+#[acceptance]
+async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
     let world = World::start().await;
-    let workspace =
-        world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1));
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let nodes = world.nodes().unwrap();

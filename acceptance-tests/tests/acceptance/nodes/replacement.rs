@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Matcher};
 use serde_json::Value as Json;
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::signals::Signal;
-use crate::world::{World, was_applied};
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::signals::Signal;
+use crate::harness::world::{World, was_applied};
 
 /// Returns an attribute of each node.
 fn each(cluster: &Json, attribute: &str) -> BTreeMap<String, String> {
@@ -72,14 +73,14 @@ async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32)
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_nodes_for_another_machine_type_with_terraform() {
-    replaces_nodes_for_another_machine_type(Kind::Terraform, 3).await;
+#[acceptance]
+async fn replaces_three_control_plane_nodes_and_the_workers(kind: Kind) {
+    replaces_nodes_for_another_machine_type(kind, 3).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_nodes_for_another_machine_type_with_opentofu() {
-    replaces_nodes_for_another_machine_type(Kind::OpenTofu, 1).await;
+#[acceptance]
+async fn replaces_a_single_control_plane_node_and_the_workers(kind: Kind) {
+    replaces_nodes_for_another_machine_type(kind, 1).await;
 }
 
 fn surging_pool(world: &World, machine_type: &str) -> Configuration {
@@ -91,10 +92,10 @@ fn surging_pool(world: &World, machine_type: &str) -> Configuration {
     })
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement() {
+#[acceptance]
+async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &surging_pool(&world, "small"));
+    let workspace = world.workspace(kind, &surging_pool(&world, "small"));
     workspace.apply().await.unwrap().succeeds();
     let old = each(&cluster(&workspace).await, "instance_id");
 
@@ -116,8 +117,8 @@ async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_kills_while_nodes_are_replaced() {
+#[acceptance]
+async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     const POINTS: usize = 6;
     let world = World::start().await;
     let with_type = |name: &str| {
@@ -128,7 +129,7 @@ async fn resumes_after_kills_while_nodes_are_replaced() {
         })
     };
     let types = ["medium", "large"];
-    let workspace = world.workspace(Kind::OpenTofu, &with_type(types[0]));
+    let workspace = world.workspace(kind, &with_type(types[0]));
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &with_type(types[1]).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes();
@@ -162,8 +163,8 @@ async fn resumes_after_kills_while_nodes_are_replaced() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place() {
+#[acceptance]
+async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: Kind) {
     let world = World::start().await;
     let pool = |extra: &str| {
         Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -171,8 +172,7 @@ async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place() {
             it.extra = format!("worker_pool {{\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n {extra}\n }}");
         })
     };
-    let workspace =
-        world.workspace(Kind::Terraform, &pool("zones = [\"us-east-1a\", \"us-east-1b\"]\n taints = [\"a=b:NoSchedule\"]"));
+    let workspace = world.workspace(kind, &pool("zones = [\"us-east-1a\", \"us-east-1b\"]\n taints = [\"a=b:NoSchedule\"]"));
     workspace.apply().await.unwrap().succeeds();
     let old = each(&cluster(&workspace).await, "instance_id");
     world.nodes().unwrap().with_kubernetes(&old["edge-0"], |kubernetes, _| {

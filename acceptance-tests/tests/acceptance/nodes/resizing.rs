@@ -1,14 +1,13 @@
 //! Resizing the control plane of a running cluster.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Call, Matcher, Plane};
-use tokio::task::{JoinSet, LocalSet};
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::kills::kills_at_every_request;
-use crate::signals::Signal;
-use crate::world::{Cloud, World, was_applied};
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::signals::Signal;
+use crate::harness::world::{Cloud, World, was_applied};
 
 fn with_control_plane(world: &World, count: u32) -> Configuration {
     world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (count, 1))
@@ -32,7 +31,7 @@ async fn has_control_plane(world: &World, workspace: &Workspace, count: usize) {
 }
 
 async fn resizes_the_control_plane(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let workspace = world.workspace(kind, &with_control_plane(&world, 1));
     workspace.apply().await.unwrap().succeeds();
     let first = world.inventory().await.machines();
@@ -47,21 +46,21 @@ async fn resizes_the_control_plane(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resizes_the_control_plane_on_aws() {
-    resizes_the_control_plane(Kind::Terraform, Cloud::Aws).await;
+#[acceptance]
+async fn resizes_the_control_plane_on_aws(kind: Kind) {
+    resizes_the_control_plane(kind, Cloud::Aws).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resizes_the_control_plane_on_docker() {
-    resizes_the_control_plane(Kind::OpenTofu, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn resizes_the_control_plane_on_docker(kind: Kind) {
+    resizes_the_control_plane(kind, Cloud::Docker).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn new_control_plane_nodes_join_after_an_outage_of_the_registries() {
+#[acceptance]
+async fn new_control_plane_nodes_join_after_an_outage_of_the_registries(kind: Kind) {
     const API_SERVER: &str = "registry.k8s.io/kube-apiserver";
     let world = World::start().await;
-    let mut workspace = world.workspace(Kind::Terraform, &with_control_plane(&world, 1));
+    let mut workspace = world.workspace(kind, &with_control_plane(&world, 1));
     workspace.set("TF_LOG_PROVIDER", "INFO");
     let created = workspace.apply().await.unwrap().succeeds();
     let has_logged_errors = created.stderr.contains("[ERROR] provider.terraform-provider-inferadb");
@@ -102,12 +101,12 @@ fn removal_step(call: &Call) -> Option<&'static str> {
     })
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn control_plane_nodes_leave_one_at_a_time_and_in_order() {
+#[acceptance]
+async fn control_plane_nodes_leave_one_at_a_time_and_in_order(kind: Kind) {
     let world = World::start().await;
     // A cloud controller could delete the Node object before the provider does.
     let with = |count| with_control_plane(&world, count).with_cluster(|it| it.extra += "cloud_integration = false");
-    let workspace = world.workspace(Kind::Terraform, &with(3));
+    let workspace = world.workspace(kind, &with(3));
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &with(1).hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
@@ -141,29 +140,30 @@ fn different_requests(calls: &[Call]) -> Vec<Matcher> {
     matchers
 }
 
-/// With `KILLS=all`, it kills the apply at each different request.
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_kills_while_control_plane_nodes_leave() {
+#[acceptance]
+async fn resumes_after_kills_while_control_plane_nodes_leave(kind: Kind) {
+    kill_while_shrinking(kind, Vec::new(), 3).await;
+}
+
+/// Terraform and OpenTofu share the requests.
+#[acceptance(slow)]
+async fn resumes_after_a_kill_at_any_request_while_control_plane_nodes_leave(kind: Kind) {
     // The provider refuses to create the same node more than 20 times a day.
     const KILLS_PER_CLUSTER: usize = 14;
-    let calls = kill_while_shrinking(Vec::new(), if kills_at_every_request() { 0 } else { 8 }).await;
-    if kills_at_every_request() {
-        let requests = different_requests(&calls);
-        eprintln!("{} different requests", requests.len());
-        let (local, mut clusters) = (LocalSet::new(), JoinSet::new());
-        for part in requests.chunks(KILLS_PER_CLUSTER) {
-            clusters.spawn_local_on(kill_while_shrinking(part.to_vec(), part.len()), &local);
-        }
-        local.run_until(clusters.join_all()).await;
+    let requests = different_requests(&kill_while_shrinking(kind, Vec::new(), 0).await);
+    eprintln!("{} different requests", requests.len());
+    let requests: Vec<Matcher> = requests.into_iter().skip(kind as usize).step_by(2).collect();
+    for part in requests.chunks(KILLS_PER_CLUSTER) {
+        kill_while_shrinking(kind, part.to_vec(), part.len()).await;
     }
 }
 
 /// Shrinks the control plane of a new cluster, and returns the calls of that apply. Then repeats it with this many kills: at `requests`, or
 /// at even distances if there are none.
-async fn kill_while_shrinking(requests: Vec<Matcher>, points: usize) -> Vec<Call> {
+async fn kill_while_shrinking(kind: Kind, requests: Vec<Matcher>, points: usize) -> Vec<Call> {
     let world = World::start().await;
     let (three, one) = (with_control_plane(&world, 3), with_control_plane(&world, 1));
-    let workspace = world.workspace(Kind::OpenTofu, &three);
+    let workspace = world.workspace(kind, &three);
     workspace.apply().await.unwrap().succeeds();
 
     // The first apply is not killed. It shows how many requests there are.

@@ -1,12 +1,13 @@
 //! Replacing a worker pool by another one.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 use serde_json::Value as Json;
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::{World, was_applied};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::{World, was_applied};
 
 fn configuration(world: &World) -> Configuration {
     Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1)
@@ -22,11 +23,11 @@ fn workers(cluster: &Json) -> Vec<&str> {
     nodes.iter().filter(|(_, node)| node["role"] == "worker").map(|(name, _)| name.as_str()).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn old_workers_stay_until_new_ones_are_ready() {
+#[acceptance]
+async fn old_workers_stay_until_new_ones_are_ready(kind: Kind) {
     let world = World::start().await;
     let configuration = configuration(&world);
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let existing = world.inventory().await.machines();
 
@@ -56,11 +57,11 @@ async fn old_workers_stay_until_new_ones_are_ready() {
 }
 
 /// Load balancers refuse stopped instances.
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_stopped_workers_while_it_enables_ingress() {
+#[acceptance]
+async fn replaces_stopped_workers_while_it_enables_ingress(kind: Kind) {
     let world = World::start().await;
     let configuration = configuration(&world);
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();

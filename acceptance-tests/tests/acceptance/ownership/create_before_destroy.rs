@@ -1,10 +1,11 @@
 //! Replacements with `create_before_destroy`. Terraform also treats a resource so if one that depends on it has this setting.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use serde_json::Value as Json;
 
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 fn with_dependent(configuration: &Configuration, attribute: &str) -> String {
     let dependent = format!(
@@ -36,9 +37,9 @@ async fn keeps_the_existing_one(kind: Kind, address: &str, attribute: &str, chan
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_that_cannot_exist_twice_stays() {
-    keeps_the_existing_one(Kind::Terraform, "inferadb_cluster.demo", "endpoint", |world| {
+#[acceptance]
+async fn a_cluster_that_cannot_exist_twice_stays(kind: Kind) {
+    keeps_the_existing_one(kind, "inferadb_cluster.demo", "endpoint", |world| {
         let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
             it.control_plane = 1;
             it.workers = 0;
@@ -49,9 +50,9 @@ async fn a_cluster_that_cannot_exist_twice_stays() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_region_that_cannot_exist_twice_stays() {
-    keeps_the_existing_one(Kind::OpenTofu, "inferadb_region.nyc1", "network_id", |world| {
+#[acceptance]
+async fn a_region_that_cannot_exist_twice_stays(kind: Kind) {
+    keeps_the_existing_one(kind, "inferadb_region.nyc1", "network_id", |world| {
         let zones = |zones: &str| world.region().with(|it| it.region_extra = format!("zones = [{zones}]"));
         [zones("\"us-east-1a\""), zones("\"us-east-1a\", \"us-east-1b\"")]
     })

@@ -1,12 +1,14 @@
 //! Imports of clusters that another state has created. The plan after the import is empty.
 
-use acceptance_tests::terraform::{Diagnostic, Kind, Outcome, Workspace};
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::Kind;
 use serde_json::json;
 
-use crate::assertions;
-use crate::cluster::large_manifest;
-use crate::configuration::Configuration;
-use crate::world::{Cloud, World};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::configuration::large_manifest;
+use crate::harness::imports::{import, import_region_and_cluster};
+use crate::harness::world::{Cloud, World};
 
 /// A cluster with all attributes that an import must read, with patches for Talos v1.13 or earlier.
 const EVERYTHING: &str = r#"
@@ -49,29 +51,8 @@ fn everything(world: &World) -> Configuration {
         .with_cluster(|it| it.extra = in_documents(EVERYTHING))
 }
 
-/// Runs the import command in the errors of an apply.
-pub(crate) async fn import_as_printed(workspace: &Workspace, refused: &Outcome) {
-    let errors: Vec<String> = refused.errors().iter().map(Diagnostic::text).collect();
-    let command = errors.iter().flat_map(|text| text.lines()).find_map(|line| line.trim().strip_prefix("terraform import "));
-    let (kind, id) = command.and_then(|command| command.split_once(".LABEL ")).unwrap_or_else(|| panic!("{}", refused.report()));
-    let label = if kind == "inferadb_region" { "nyc1" } else { "demo" };
-    import(workspace, &format!("{kind}.{label}"), id).await;
-}
-
-/// Imports both resources with the commands in the errors of an apply.
-pub(crate) async fn import_region_and_cluster(workspace: &Workspace) {
-    for kind in ["inferadb_region", "inferadb_cluster"] {
-        let refused = workspace.apply().await.unwrap().fails().says(&[&format!("terraform import {kind}.LABEL ")]);
-        import_as_printed(workspace, &refused).await;
-    }
-}
-
-pub(crate) async fn import(workspace: &Workspace, resource: &str, id: &str) {
-    let imported = workspace.run(&["import", "-no-color", resource, id]).await.unwrap();
-    assert_eq!(imported.code, Some(0), "{}{}", imported.stdout, imported.stderr);
-}
-
-async fn imports_into_a_second_state(kind: Kind) {
+#[acceptance(smoke)]
+async fn imports_scales_and_destroys(kind: Kind) {
     let world = World::start().await;
     let configuration = everything(&world);
     let first = world.workspace(kind, &configuration);
@@ -117,26 +98,16 @@ async fn imports_into_a_second_state(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_scales_and_destroys_with_terraform() {
-    imports_into_a_second_state(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_scales_and_destroys_with_opentofu() {
-    imports_into_a_second_state(Kind::OpenTofu).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_plan_is_empty_after_an_import_on_docker() {
-    let Some(world) = World::start_on(Cloud::Docker).await else { return };
+#[acceptance(docker)]
+async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
+    let world = World::start_on(Cloud::Docker).await;
     let configuration = world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
         it.extra =
             "ingress = true\n config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]"
                 .to_owned();
     });
-    let first = world.workspace(Kind::Terraform, &configuration);
+    let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     first.plan().await.unwrap().is_empty_plan();
     let created = first.attributes("inferadb_cluster.demo").await.unwrap();
@@ -152,11 +123,11 @@ async fn the_plan_is_empty_after_an_import_on_docker() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_patches_that_were_added_after_the_creation() {
+#[acceptance]
+async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr());
-    let first = world.workspace(Kind::Terraform, &configuration);
+    let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let patched = configuration.with_cluster(|it| {
         it.extra = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]".to_owned();
@@ -206,8 +177,8 @@ fn in_documents(everything: &str) -> String {
     format!("{before}{cilium}{}", after.replace(r#"{ machine = { nodeLabels = { patched = "yes" } } }"#, label))
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_clusters_with_the_oldest_and_the_newest_talos() {
+#[acceptance]
+async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
         let world = World::start().await;
         let configuration = everything(&world).with_cluster(|it| {
@@ -219,7 +190,7 @@ async fn imports_clusters_with_the_oldest_and_the_newest_talos() {
                 it.extra = EVERYTHING.to_owned();
             }
         });
-        let first = world.workspace(Kind::OpenTofu, &configuration);
+        let first = world.workspace(kind, &configuration);
         first.apply().await.unwrap().succeeds();
         let second = first.copy().unwrap();
         import(&second, "inferadb_region.nyc1", "test/nyc1").await;
@@ -241,8 +212,8 @@ print(next(image["ImageId"] for image in images if image["OwnerId"] != "54003650
     String::from_utf8(assertions::python(SCRIPT, world.aws().env()).await).unwrap().trim().to_owned()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_custom_images_and_large_manifests() {
+#[acceptance]
+async fn imports_custom_images_and_large_manifests(kind: Kind) {
     let world = World::start().await;
     let image = other_image(&world).await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -250,7 +221,7 @@ async fn imports_custom_images_and_large_manifests() {
         it.workers = 1;
         it.extra = format!("image = \"{image}\"\n{}", large_manifest(60_000));
     });
-    let first = world.workspace(Kind::Terraform, &configuration);
+    let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
 
     let second = first.copy().unwrap();
@@ -262,11 +233,11 @@ async fn imports_custom_images_and_large_manifests() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_import_an_unfinished_cluster() {
+#[acceptance]
+async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr());
-    let first = world.workspace(Kind::Terraform, &configuration);
+    let first = world.workspace(kind, &configuration);
     world.aws().set_instance_quota(Some(3));
     first.apply().await.unwrap().fails();
     world.aws().set_instance_quota(None);
@@ -286,11 +257,11 @@ async fn refuses_to_import_an_unfinished_cluster() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_with_a_talosconfig_if_user_data_is_denied() {
+#[acceptance]
+async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr());
-    let first = world.workspace(Kind::Terraform, &configuration);
+    let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let talosconfig = assertions::credentials(&first, "talosconfig").await;
 
@@ -316,10 +287,10 @@ async fn imports_with_a_talosconfig_if_user_data_is_denied() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn imports_a_cluster_with_a_stopped_node() {
+#[acceptance]
+async fn imports_a_cluster_with_a_stopped_node(kind: Kind) {
     let world = World::start().await;
-    let first = world.workspace(Kind::OpenTofu, &Configuration::cluster(world.cidr()));
+    let first = world.workspace(kind, &Configuration::cluster(world.cidr()));
     first.apply().await.unwrap().succeeds();
     let cluster = first.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();

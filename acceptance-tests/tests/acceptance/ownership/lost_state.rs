@@ -2,11 +2,12 @@
 
 use std::fs;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::configuration::Configuration;
-use crate::import::import;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import;
+use crate::harness::world::World;
 
 fn small_cluster(world: &World) -> Configuration {
     Configuration::cluster(world.cidr()).with_cluster(|it| {
@@ -15,10 +16,10 @@ fn small_cluster(world: &World) -> Configuration {
     })
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn an_apply_without_state_needs_an_import() {
+#[acceptance]
+async fn an_apply_without_state_needs_an_import(kind: Kind) {
     let world = World::start().await;
-    let first = world.workspace(Kind::OpenTofu, &small_cluster(&world));
+    let first = world.workspace(kind, &small_cluster(&world));
     // No refresh follows, so nothing but the apply can have tagged the resources.
     first.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
@@ -43,13 +44,13 @@ async fn an_apply_without_state_needs_an_import() {
 }
 
 /// Other runs may refresh an outdated state, for example plans with `-lock=false`.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_refresh_never_restores_deletion_protection() {
+#[acceptance]
+async fn a_refresh_never_restores_deletion_protection(kind: Kind) {
     let world = World::start().await;
     let configuration = small_cluster(&world).with(|it| it.backup = Some(String::new()));
     let protection = || "deletion_protection = true".to_owned();
     let protected = configuration.clone().with(|it| it.backup = Some(protection())).with_cluster(|it| it.extra = protection());
-    let workspace = world.workspace(Kind::OpenTofu, &protected);
+    let workspace = world.workspace(kind, &protected);
     workspace.apply().await.unwrap().succeeds();
     let outdated = workspace.copy().unwrap();
     outdated.write("terraform.tfstate", &fs::read_to_string(workspace.path().join("terraform.tfstate")).unwrap()).unwrap();
@@ -73,11 +74,11 @@ async fn a_refresh_never_restores_deletion_protection() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn deletion_protection_holds_for_other_states() {
+#[acceptance]
+async fn deletion_protection_holds_for_other_states(kind: Kind) {
     let world = World::start().await;
     let configuration = small_cluster(&world);
-    let first = world.workspace(Kind::Terraform, &configuration);
+    let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let second = first.copy().unwrap();
     import(&second, "inferadb_region.nyc1", "test/nyc1").await;

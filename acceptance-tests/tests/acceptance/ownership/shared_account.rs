@@ -1,9 +1,10 @@
 //! Resources of others in the same account are not changed, and do not disturb the provider.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Creates a bucket whose policy denies everyone to read its tags.
 const CLOSED: &str = r#"
@@ -19,11 +20,11 @@ s3.delete_bucket_policy(Bucket="somebody-elses")
 s3.delete_bucket(Bucket="somebody-elses")
 "#;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn ignores_buckets_whose_tags_it_cannot_read() {
+#[acceptance]
+async fn ignores_buckets_whose_tags_it_cannot_read(kind: Kind) {
     let world = World::start().await;
     world.run_boto3(CLOSED).await;
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     workspace.destroy().await.unwrap().succeeds();
     world.run_boto3(OPENED).await;
@@ -65,13 +66,13 @@ for role in boto3.client("iam").list_roles()["Roles"]:
         iam.delete_role(RoleName=role["RoleName"])
 "#;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn keeps_bucket_rules_of_others() {
+#[acceptance]
+async fn keeps_bucket_rules_of_others(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::backup(world.cidr()).with(|it| {
         it.backup = Some("noncurrent_days = 7\n  replica {\n    provider_region = \"us-west-1\"\n  }".to_owned());
     });
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     world.run_boto3(RULES).await;
     workspace.plan().await.unwrap().is_empty_plan();
@@ -91,8 +92,8 @@ async fn keeps_bucket_rules_of_others() {
     world.run_boto3(EMPTIED).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn warns_about_tags_that_do_not_fit_on_a_health_check() {
+#[acceptance]
+async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
     let world = World::start().await;
     let region = |count: usize| {
         let tags: Vec<String> = (0..count).map(|number| format!("    \"team:{number}\" = \"é {number}\"\n")).collect();
@@ -104,7 +105,7 @@ async fn warns_about_tags_that_do_not_fit_on_a_health_check() {
             );
         })
     };
-    let workspace = world.workspace(Kind::Terraform, &region(36));
+    let workspace = world.workspace(kind, &region(36));
     workspace.plan().await.unwrap().fails().says(&["at most 35"]);
     workspace.write("main.tf", &region(35).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes().warns(&["gets only some of the tags"]).warns(&["ROUTE53_HEALTHCHECKS"]);

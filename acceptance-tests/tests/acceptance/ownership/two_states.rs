@@ -1,9 +1,10 @@
 //! Two states cannot manage the same resources.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 async fn second_state_must_import(kind: Kind, configuration: impl Fn(&World) -> Configuration, import: &str) {
     let world = World::start().await;
@@ -24,16 +25,16 @@ async fn second_state_must_import(kind: Kind, configuration: impl Fn(&World) -> 
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_second_state_must_import_the_region() {
-    second_state_must_import(Kind::Terraform, |world| Configuration::region(world.cidr()), "inferadb_region").await;
+#[acceptance]
+async fn a_second_state_must_import_the_region(kind: Kind) {
+    second_state_must_import(kind, |world| Configuration::region(world.cidr()), "inferadb_region").await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_second_state_must_import_the_cluster() {
+#[acceptance]
+async fn a_second_state_must_import_the_cluster(kind: Kind) {
     // Import the region, so that only the cluster is missing in the state.
     let world = World::start().await;
-    let first = world.workspace(Kind::OpenTofu, &Configuration::cluster(world.cidr()));
+    let first = world.workspace(kind, &Configuration::cluster(world.cidr()));
     first.apply().await.unwrap().succeeds();
     first.plan().await.unwrap().is_empty_plan();
     let machines = world.inventory().await.machines();

@@ -1,13 +1,14 @@
 //! Regions in a network that the provider has not created.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::{Value as Json, json};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::import::import;
-use crate::world::{Inventory, World};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import;
+use crate::harness::world::{Inventory, World};
 
 /// Creates a network with a public subnet in two zones, and prints its ID and those of the subnets.
 const NETWORK: &str = r#"
@@ -89,10 +90,11 @@ fn cluster(network: &Network) -> Configuration {
     })
 }
 
+#[acceptance]
 async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
-    crate::permissions::allow_only(&world, &[crate::permissions::INTEGRATION]);
+    crate::harness::policies::allow_only(&world, &[crate::harness::policies::INTEGRATION]);
     let before = world.inventory().await;
     let workspace = world.workspace(kind, &cluster(&network));
     workspace.apply().await.unwrap().succeeds();
@@ -134,18 +136,8 @@ print([range["CidrIp"] for rule in rules if rule.get("FromPort") == 443 for rang
     assert_eq!(world.inventory().await.0, before.0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_changes_and_destroys_with_terraform() {
-    creates_changes_and_destroys(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_changes_and_destroys_with_opentofu() {
-    creates_changes_and_destroys(Kind::OpenTofu).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_private_region_uses_the_gateways_of_an_existing_network() {
+#[acceptance]
+async fn a_private_region_uses_the_gateways_of_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
     let private = network.add_private_subnets(&world).await;
@@ -156,7 +148,7 @@ async fn a_private_region_uses_the_gateways_of_an_existing_network() {
         by_zone(&private),
         by_zone(&network.subnets)
     );
-    let workspace = world.workspace(Kind::Terraform, &cluster(&network).with(|it| it.region_extra = region));
+    let workspace = world.workspace(kind, &cluster(&network).with(|it| it.region_extra = region));
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let created = assertions::cluster(&workspace).await;
@@ -180,15 +172,15 @@ print(json.dumps({balancer["Scheme"]: [zone["SubnetId"] for zone in zones(balanc
     assert_eq!(world.inventory().await.0, before.0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_killed_apply_resumes_in_an_existing_network() {
+#[acceptance]
+async fn a_killed_apply_resumes_in_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
     let before = world.inventory().await;
     let region = Configuration::region("").with(|it| it.region_extra = network.block());
     let mut complete = None;
     for action in ["CreateSecurityGroup", "CreateTargetGroup", "CreateListener"] {
-        let workspace = world.workspace(Kind::OpenTofu, &region);
+        let workspace = world.workspace(kind, &region);
         world.kill_provider_at(&workspace, Matcher::action(action)).await;
         workspace.apply().await.unwrap().succeeds();
         let counts = world.inventory().await.counts();
@@ -199,13 +191,13 @@ async fn a_killed_apply_resumes_in_an_existing_network() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_plan_checks_an_existing_network() {
+#[acceptance]
+async fn the_plan_checks_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;
     let [a, b] = &network.subnets;
     let region = |block: String| Configuration::region("").with(|it| it.region_extra = block).hcl();
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(""));
+    let workspace = world.workspace(kind, &Configuration::region(""));
     let before = world.ledger().newest();
     workspace.plan().await.unwrap().fails().says(&["The region has no network"]);
     workspace.write("main.tf", &region(format!("{}  zones = [\"us-east-1a\"]", network.block()))).unwrap();

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 const NAME: &str = "api.inferadb.com";
 /// Address of the secondary region.
@@ -31,8 +32,8 @@ async fn resolve(world: &World) -> String {
     addresses.first().map(ToString::to_string).unwrap_or_default()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_region_that_serves_https_only_is_healthy() {
+#[acceptance]
+async fn a_region_that_serves_https_only_is_healthy(kind: Kind) {
     /// Closes the node port for HTTP, as if nothing listened on it.
     const CLOSE_HTTP: &str = r#"
 ec2 = boto3.client("ec2")
@@ -52,7 +53,7 @@ for group in ec2.describe_security_groups()["SecurityGroups"]:
             let dns = "dns {\n    zone     = \"inferadb.com\"\n    record   = \"api\"\n    failover = \"PRIMARY\"\n  }";
             it.region_extra = dns.to_owned();
         });
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     change_secondary(&world, "CREATE").await;
     let primary = workspace.attributes("inferadb_region.nyc1").await.unwrap()["ingress_address"].as_str().unwrap().to_owned();

@@ -1,12 +1,13 @@
-//! `inferadb_region`.
+//! Regions that are created, replaced and destroyed.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::SandboxConfig;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-use crate::configuration::Configuration;
-use crate::world::{self, World};
+use crate::harness::configuration::Configuration;
+use crate::harness::world::{self, World};
 
 /// Enables the PROXY protocol for HTTPS only.
 const ENABLE_PROXY_PROTOCOL: &str = r#"
@@ -15,6 +16,7 @@ elb = boto3.client("elbv2")
 elb.modify_target_group_attributes(TargetGroupArn=arn, Attributes=[{"Key": "proxy_protocol_v2.enabled", "Value": "true"}])
 "#;
 
+#[acceptance]
 async fn creates_and_destroys(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::region(world.cidr()).with(|it| {
@@ -51,20 +53,10 @@ async fn creates_and_destroys(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_and_destroys_with_terraform() {
-    creates_and_destroys(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_and_destroys_with_opentofu() {
-    creates_and_destroys(Kind::OpenTofu).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn deletes_an_internet_gateway_that_is_still_in_use_at_first() {
+#[acceptance]
+async fn deletes_an_internet_gateway_that_is_still_in_use_at_first(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     let message = "The internetGateway has dependencies and cannot be deleted.".to_owned();
     let fault = Fault::Refuse { code: "DependencyViolation".to_owned(), message };
@@ -73,11 +65,11 @@ async fn deletes_an_internet_gateway_that_is_still_in_use_at_first() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_replace_a_region_in_use() {
+#[acceptance]
+async fn refuses_to_replace_a_region_in_use(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::backup(world.cidr());
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let before = world.ledger().newest();
     let smaller = configuration.with(|it| it.cidr_block = it.cidr_block.replace("/16", "/17"));
@@ -100,11 +92,11 @@ async fn refuses_to_replace_a_region_in_use() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_a_region_without_a_refresh() {
+#[acceptance]
+async fn replaces_a_region_without_a_refresh(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::region(world.cidr());
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     // The refresh tags the network as managed by a state.
     workspace.plan().await.unwrap().is_empty_plan();
@@ -117,13 +109,13 @@ async fn replaces_a_region_without_a_refresh() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn skips_zones_without_the_named_machine_types() {
+#[acceptance]
+async fn skips_zones_without_the_named_machine_types(kind: Kind) {
     let mut config = SandboxConfig::default();
     // One zone of `us-east-1` lacks newer machine types. Its letter differs between accounts.
     config.aws.swapped_zones = Some(("us-east-1b".to_owned(), "us-east-1e".to_owned()));
     let world = World::start_with(config).await;
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.apply().await.unwrap().succeeds();
     let region = workspace.attributes("inferadb_region.nyc1").await.unwrap();
     assert_eq!(region["zones"], serde_json::json!(["us-east-1a", "us-east-1c", "us-east-1d"]));

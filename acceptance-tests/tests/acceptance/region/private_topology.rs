@@ -1,12 +1,13 @@
 //! Regions whose nodes have no public addresses.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::import::import;
-use crate::world::{Inventory, World};
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import;
+use crate::harness::world::{Inventory, World};
 
 const PRIVATE: &str = "topology = \"private\"\n";
 
@@ -27,6 +28,7 @@ fn count(inventory: &Inventory, kind: &str) -> usize {
     inventory.of(kind).len()
 }
 
+#[acceptance]
 async fn creates_changes_and_destroys(kind: Kind) {
     let world = World::start().await;
     let configuration = cluster(&world, "ingress = true");
@@ -69,25 +71,15 @@ async fn creates_changes_and_destroys(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_changes_and_destroys_with_terraform() {
-    creates_changes_and_destroys(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_changes_and_destroys_with_opentofu() {
-    creates_changes_and_destroys(Kind::OpenTofu).await;
-}
-
 /// The load balancer leads to a control-plane node, which forwards calls to the others.
-#[tokio::test(flavor = "multi_thread")]
-async fn terraform_outside_the_network_uses_a_public_endpoint() {
+#[acceptance]
+async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
     const ALLOWED: &str = r#"public_endpoint = true
   kubernetes_api_allowed_cidrs = ["127.0.0.1/32"]
   talos_api_allowed_cidrs      = ["127.0.0.1/32"]"#;
     let world = World::start().await;
     world.nodes().unwrap().isolate();
-    let workspace = world.workspace(Kind::OpenTofu, &cluster(&world, "public_endpoint = true"));
+    let workspace = world.workspace(kind, &cluster(&world, "public_endpoint = true"));
     workspace.plan().await.unwrap().fails().says(&["`kubernetes_api_allowed_cidrs` is missing"]);
     workspace.write("main.tf", &cluster(&world, ALLOWED).hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
@@ -105,21 +97,21 @@ print([range["CidrIp"] for group in groups for rule in group["IpPermissions"] fo
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn an_apply_fails_early_without_a_route_to_the_nodes() {
+#[acceptance]
+async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     let world = World::start().await;
     world.nodes().unwrap().isolate();
-    let workspace = world.workspace(Kind::Terraform, &cluster(&world, ""));
+    let workspace = world.workspace(kind, &cluster(&world, ""));
     let outcome = workspace.apply().await.unwrap().fails();
     outcome.says(&["Terraform cannot reach the nodes", "control-plane-0", &format!("needs a route to `{}`", world.cidr())]);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_killed_apply_resumes_in_a_private_region() {
+#[acceptance]
+async fn a_killed_apply_resumes_in_a_private_region(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &region(&world, "zones = [\"us-east-1a\", \"us-east-1b\"]"));
+    let workspace = world.workspace(kind, &region(&world, "zones = [\"us-east-1a\", \"us-east-1b\"]"));
     for action in ["AllocateAddress", "CreateNatGateway"] {
         world.kill_provider_at(&workspace, Matcher::action(action)).await;
     }
@@ -132,11 +124,11 @@ async fn a_killed_apply_resumes_in_a_private_region() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_private_region_changes_its_gateways_but_not_its_topology() {
+#[acceptance]
+async fn a_private_region_changes_its_gateways_but_not_its_topology(kind: Kind) {
     let world = World::start().await;
     let zones = "zones = [\"us-east-1a\", \"us-east-1b\"]";
-    let workspace = world.workspace(Kind::Terraform, &region(&world, zones));
+    let workspace = world.workspace(kind, &region(&world, zones));
     // The quota is five addresses. EC2 lists new ones only after a delay.
     let allocate = "ec2 = boto3.client('ec2')\n\
                     for _ in range(4): ec2.allocate_address(Domain='vpc')\n\

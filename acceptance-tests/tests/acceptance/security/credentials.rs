@@ -4,15 +4,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value as Json;
 use talos::client::{Client, ErrorKind, Identity};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 fn decode(folder: &Path, name: &str, value: &Json) -> PathBuf {
     let path = folder.join(name);
@@ -28,14 +29,14 @@ fn openssl(arguments: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn credentials_are_signed_by_the_clusters_cas() {
+#[acceptance]
+async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
         it.control_plane = 1;
         it.extra = "credentials_in_state = true".to_owned();
     });
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let config = assertions::machine_configs(&world)
@@ -79,8 +80,8 @@ fn client(credentials: &Json, trusted: &Json, node: &str) -> Client {
     Client::new(node, &identity).unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_talosconfig_works_only_for_its_own_cluster() {
+#[acceptance]
+async fn a_talosconfig_works_only_for_its_own_cluster(kind: Kind) {
     let world = World::start().await;
     let one_node = |pods: &str| {
         let extra = format!("credentials_in_state = true\n  pod_cidr = \"{pods}\"");
@@ -90,7 +91,7 @@ async fn a_talosconfig_works_only_for_its_own_cluster() {
             it.extra = extra;
         })
     };
-    let workspace = world.workspace(Kind::Terraform, &one_node("10.244.0.0/16"));
+    let workspace = world.workspace(kind, &one_node("10.244.0.0/16"));
     let second = one_node("10.245.0.0/16").hcl();
     let second = &second[second.find("resource \"inferadb_cluster\"").unwrap()..];
     workspace.write("second.tf", &second.replace("\"demo\"", "\"second\"")).unwrap();

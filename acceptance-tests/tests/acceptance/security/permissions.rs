@@ -3,20 +3,18 @@
 //! A test allows only the policies that it needs, and causes each of their calls. The policies for images, snapshots, backup stores and
 //! pools are compared in the tests of those features.
 
-mod policies;
-
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::{Fault, Injection, Matcher};
 
-pub(crate) use self::policies::{
-    BACKUPS, IMAGES, INTEGRATION, NETWORKS, POOLS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy, policy_for,
+use crate::harness::assertions::cluster;
+use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_region_and_cluster;
+use crate::harness::policies::{
+    BASE, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal, documented_policy, policy_for,
 };
-use self::policies::{BASE, DNS, PRIVATE};
-use crate::assertions::cluster;
-use crate::cloud_controller::create_objects_of_controllers;
-use crate::configuration::Configuration;
-use crate::import::import_region_and_cluster;
-use crate::world::World;
+use crate::harness::world::World;
+use crate::integration::cloud_controller::create_objects_of_controllers;
 
 /// Changes each setting of the ingress load balancer that an apply restores, and stops the instance `WORKER`.
 const CHANGE_INGRESS: &str = r#"
@@ -117,8 +115,8 @@ async fn change_worker(world: &World, workspace: &Workspace, script: &str) {
     world.run_boto3(&script.replace("WORKER", state["nodes"]["general-0"]["instance_id"].as_str().unwrap())).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_policies_for_regions_and_clusters_equal_the_calls() {
+#[acceptance]
+async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
     let world = World::start().await;
     // It could be a backup store.
     world.run_boto3("boto3.client('s3').create_bucket(Bucket='unrelated')").await;
@@ -128,7 +126,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
             .with_cluster(|it| it.control_plane_extra = format!("disk_type = \"{disk_type}\""))
             .with(|it| it.region_extra = format!("{tags}\ningress_proxy_protocol = true"))
     };
-    let workspace = world.workspace(Kind::Terraform, &public("old", true, "gp2"));
+    let workspace = world.workspace(kind, &public("old", true, "gp2"));
     allow_only(&world, &[NETWORKS]);
     workspace.apply().await.unwrap().succeeds();
     change_worker(&world, &workspace, CHANGE_INGRESS).await;
@@ -148,7 +146,7 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
         Configuration::region(world.cidr())
             .with(|it| it.region_extra = format!("{network}\ningress_proxy_protocol = {single}\n{dns}"))
     };
-    let workspace = world.workspace(Kind::OpenTofu, &private(false, "/old"));
+    let workspace = world.workspace(kind, &private(false, "/old"));
     allow_only(&world, &[NETWORKS, PRIVATE, DNS]);
     workspace.apply().await.unwrap().succeeds();
     world.run_boto3(&[CHANGE_ENDPOINT, CHANGE_ASSOCIATIONS].concat()).await;
@@ -164,12 +162,12 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_policy_for_the_cloud_integration_equals_the_calls() {
+#[acceptance]
+async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     let world = World::start().await;
     let without = small(&world, "cloud_integration = false");
     let with = |extra: &str| small(&world, &format!("cloud_integration = true\ndelete_volumes = true\n{extra}"));
-    let workspace = world.workspace(Kind::OpenTofu, &without);
+    let workspace = world.workspace(kind, &without);
     allow_only(&world, &[NETWORKS, INTEGRATION]);
     workspace.apply().await.unwrap().succeeds();
 
@@ -195,15 +193,15 @@ async fn the_policy_for_the_cloud_integration_equals_the_calls() {
 }
 
 /// Elastic Load Balancing looks up the account's attributes and addresses as the user.
-#[tokio::test(flavor = "multi_thread")]
-async fn creating_a_load_balancer_needs_permissions_of_ec2() {
+#[acceptance]
+async fn creating_a_load_balancer_needs_permissions_of_ec2(kind: Kind) {
     let world = World::start().await;
     let mut policy = documented_policy();
     for statement in policy["Statement"].as_array_mut().unwrap() {
         statement["Action"].as_array_mut().unwrap().retain(|action| action != "ec2:DescribeAddresses");
     }
     world.aws().set_policy(Some(policy));
-    let workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.apply().await.unwrap().fails().says(&["AccessDenied", "ec2:DescribeAddresses"]);
     world.aws().set_policy(None);
     workspace.destroy().await.unwrap().succeeds();

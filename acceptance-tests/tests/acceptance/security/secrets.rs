@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, process};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -9,8 +10,8 @@ use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
 use tokio::sync::watch;
 
-use crate::assertions;
-use crate::world::{Cloud, World};
+use crate::harness::assertions;
+use crate::harness::world::{Cloud, World};
 
 /// Paths of the secrets in a control-plane config.
 const PLACES: &[&str] = &[
@@ -77,7 +78,7 @@ fn without_sensitive(values: &Json, sensitive: &Json) -> Json {
 }
 
 async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let configuration = world.cluster();
     let mut workspace = world.workspace(kind, &configuration);
     workspace.set("TF_LOG", "TRACE");
@@ -142,17 +143,12 @@ async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
     workspace.destroy().await.unwrap().succeeds();
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn does_not_leak_secrets_on_docker() {
-    does_not_leak_secrets(Kind::Terraform, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn does_not_leak_secrets_on_docker(kind: Kind) {
+    does_not_leak_secrets(kind, Cloud::Docker).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn does_not_leak_secrets_with_terraform() {
-    does_not_leak_secrets(Kind::Terraform, Cloud::Aws).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn does_not_leak_secrets_with_opentofu() {
-    does_not_leak_secrets(Kind::OpenTofu, Cloud::Aws).await;
+#[acceptance(docker, smoke)]
+async fn does_not_leak_secrets(kind: Kind) {
+    does_not_leak_secrets(kind, Cloud::Aws).await;
 }

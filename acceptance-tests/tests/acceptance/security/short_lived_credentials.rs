@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -14,9 +15,9 @@ use talos::client::{Client, ErrorKind, Identity};
 use talos::credentials::expiry;
 use time::{Duration, OffsetDateTime};
 
-use crate::assertions;
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Writes the values to files, as a provider would use them: Terraform accepts ephemeral values in provisioners.
 const CONSUMER: &str = r#"
@@ -76,7 +77,8 @@ async fn assert_reader(talosconfig: &str) {
     assert!(matches!(refused.kind, ErrorKind::PermissionDenied(_)), "a reader cannot read secrets: {refused}");
 }
 
-async fn works_without_storing_credentials(kind: Kind) {
+#[acceptance(smoke)]
+async fn ephemeral_credentials_work(kind: Kind) {
     let world = World::start().await;
     let configuration = format!("{}{CONSUMER}", small(&world).hcl());
     let mut workspace = world.workspace(kind, &small(&world));
@@ -110,17 +112,8 @@ async fn works_without_storing_credentials(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn ephemeral_credentials_work_with_terraform() {
-    works_without_storing_credentials(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn ephemeral_credentials_work_with_opentofu() {
-    works_without_storing_credentials(Kind::OpenTofu).await;
-}
-
-async fn destroys_a_cluster_without_control_plane(kind: Kind) {
+#[acceptance]
+async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &small(&world));
     workspace.write("consumer.tf", CONSUMER).unwrap();
@@ -134,16 +127,6 @@ async fn destroys_a_cluster_without_control_plane(kind: Kind) {
     }
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_without_control_plane_can_be_destroyed_with_terraform() {
-    destroys_a_cluster_without_control_plane(Kind::Terraform).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_without_control_plane_can_be_destroyed_with_opentofu() {
-    destroys_a_cluster_without_control_plane(Kind::OpenTofu).await;
 }
 
 /// Runs the provider's program with the credentials of the cloud.
@@ -161,11 +144,11 @@ fn mode(path: &Path) -> u32 {
     path.metadata().unwrap().permissions().mode() & 0o777
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn commands_issue_credentials_to_people() {
+#[acceptance]
+async fn commands_issue_credentials_to_people(kind: Kind) {
     const ID: &str = "test/aws/us-east-1/nyc1/demo";
     let world = World::start().await;
-    let workspace = world.workspace(Kind::OpenTofu, &small(&world));
+    let workspace = world.workspace(kind, &small(&world));
     workspace.apply().await.unwrap().succeeds();
     let env = world.aws().env();
 

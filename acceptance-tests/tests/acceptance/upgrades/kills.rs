@@ -1,17 +1,17 @@
-//! Kills during an upgrade of Talos. With `KILLS=all`, the tests kill at every different request.
+//! Kills during an upgrade of Talos.
 
 use std::collections::BTreeSet;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 
-use super::kills_at_every_request;
-use crate::assertions;
-use crate::signals::Signal;
-use crate::upgrade_in_place::{
+use super::talos_in_place::{
     all, assert_available, configuration, create, finish, installed_after, instances, versions, wait_until_ready,
 };
-use crate::world::World;
+use crate::harness::assertions;
+use crate::harness::signals::Signal;
+use crate::harness::world::World;
 
 /// Returns a matcher for each different request, in the order in which they were sent. The unchanged nodes count as one.
 fn different_requests(calls: &[Call], upgraded: &[String]) -> Vec<Matcher> {
@@ -34,7 +34,7 @@ fn different_requests(calls: &[Call], upgraded: &[String]) -> Vec<Matcher> {
 }
 
 /// Kills the provider or Terraform at the selected requests of an upgrade of two nodes, and each time resumes the upgrade.
-async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize) -> bool) {
+async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &Matcher) -> bool) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let workspace = create(&world, kind, &configuration(&world, "v1.14.1", 1)).await;
@@ -54,7 +54,9 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize) -
     let requests = different_requests(&world.ledger().calls_after(before), &upgraded);
     eprintln!("{} different requests", requests.len());
 
-    for (_, request) in requests.into_iter().enumerate().filter(|(index, _)| which(*index)) {
+    let selected: Vec<_> = requests.into_iter().enumerate().filter(|(index, request)| which(*index, request)).collect();
+    assert!(!selected.is_empty());
+    for (_, request) in selected {
         let place = format!("{signal:?} at {request:?}");
         eprintln!("{place}");
         prepare().await;
@@ -77,17 +79,19 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize) -
     finish(&world, &workspace).await;
 }
 
-/// The two tests below share the requests. Without `KILLS=all`, they kill the apply at every eighth one.
-fn selects(index: usize, remainder: usize) -> bool {
-    index % if kills_at_every_request() { 2 } else { 8 } == remainder
+#[acceptance]
+async fn resumes_after_the_provider_was_killed_during_a_reboot(kind: Kind) {
+    resumes_after_kills(kind, Signal::KillProvider, |_, request| request.action.as_deref() == Some("Reboot")).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_the_provider_was_killed_at_any_request() {
-    resumes_after_kills(Kind::Terraform, Signal::KillProvider, |index| selects(index, 0)).await;
+// The next two tests share the requests, as do Terraform and OpenTofu: each request is a kill point once.
+
+#[acceptance(slow)]
+async fn resumes_after_the_provider_was_killed_at_any_request(kind: Kind) {
+    resumes_after_kills(kind, Signal::KillProvider, |index, _| index % 4 == 2 * kind as usize).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_after_terraform_was_killed_at_any_request() {
-    resumes_after_kills(Kind::OpenTofu, Signal::KillTerraform, |index| selects(index, 1)).await;
+#[acceptance(slow)]
+async fn resumes_after_terraform_was_killed_at_any_request(kind: Kind) {
+    resumes_after_kills(kind, Signal::KillTerraform, |index, _| index % 4 == 2 * kind as usize + 1).await;
 }

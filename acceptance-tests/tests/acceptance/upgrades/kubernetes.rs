@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace, process};
 use sandbox::ledger::{Call, Matcher};
 use serde_json::json;
 use tokio::sync::watch;
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::world::{Cloud, World, was_applied};
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::world::{Cloud, World, was_applied};
 
 /// An object that another tool manages after the bootstrap.
 const INLINE_OBJECT: &str = "/api/v1/namespaces/kube-system/configmaps/cilium-config";
@@ -71,7 +72,7 @@ fn config_changes(calls: &[Call]) -> Vec<&Call> {
 
 /// Upgrades a cluster by two minor versions, one after the other.
 async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
-    let Some(world) = World::start_on(cloud).await else { return };
+    let world = World::start_on(cloud).await;
     let inline = json!({
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -114,14 +115,14 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn upgrades_two_minor_versions_with_terraform() {
-    upgrades_two_minor_versions(Kind::Terraform, Cloud::Aws).await;
+#[acceptance]
+async fn upgrades_two_minor_versions(kind: Kind) {
+    upgrades_two_minor_versions(kind, Cloud::Aws).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn upgrades_two_minor_versions_with_opentofu_on_docker() {
-    upgrades_two_minor_versions(Kind::OpenTofu, Cloud::Docker).await;
+#[acceptance(docker)]
+async fn upgrades_two_minor_versions_on_docker(kind: Kind) {
+    upgrades_two_minor_versions(kind, Cloud::Docker).await;
 }
 
 /// Applies the configuration, and kills the provider when it has sent this many configs. Each one is sent twice: first as a dry run.
@@ -137,11 +138,11 @@ async fn kill_after(world: &World, workspace: &Workspace, configs: u32) {
     world.ledger().clear();
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_an_upgrade_after_the_provider_was_killed() {
+#[acceptance]
+async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
-    let workspace = world.workspace(Kind::OpenTofu, &at(&configuration, "1.32.9"));
+    let workspace = world.workspace(kind, &at(&configuration, "1.32.9"));
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &at(&configuration, "1.33.5").hcl()).unwrap();
 
@@ -163,11 +164,11 @@ async fn resumes_an_upgrade_after_the_provider_was_killed() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node() {
+#[acceptance]
+async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let before = world.ledger().newest();
     workspace.write("main.tf", &at(&configuration, "1.36.99").hcl()).unwrap();
@@ -183,8 +184,8 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_feature_gates_that_the_new_version_has_removed() {
+#[acceptance]
+async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     let world = World::start().await;
     let configuration = at(&world.cluster(), "1.35.4").with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
     let patch = json!({
@@ -192,7 +193,7 @@ async fn refuses_feature_gates_that_the_new_version_has_removed() {
     });
     let gated =
         configuration.clone().with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
-    let workspace = world.workspace(Kind::Terraform, &gated);
+    let workspace = world.workspace(kind, &gated);
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &at(&gated, "1.36.1").hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&[
@@ -205,11 +206,11 @@ async fn refuses_feature_gates_that_the_new_version_has_removed() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_at_the_first_api_server_that_does_not_start() {
+#[acceptance]
+async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     let world = World::start().await;
     let configuration = at(&world.cluster(), "1.35.4");
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let first = cluster(&workspace).await["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap().to_owned();
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });

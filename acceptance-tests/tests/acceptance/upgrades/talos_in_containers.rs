@@ -1,38 +1,17 @@
 //! Talos upgrades on Docker, which replace the containers and keep their volumes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write as _;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::docker_engine;
 use sandbox::ledger::{Call, Fault, Injection, Matcher};
 use serde_json::Value as Json;
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::world::{Cloud, World};
-
-/// Talos version before the upgrade.
-const BEFORE: &str = "v1.13.9";
-
-/// Returns the configurations before and after the upgrade. If there is no Docker engine or no second image, reports the test as skipped
-/// and returns `None`.
-pub(crate) async fn older() -> Option<(World, Configuration, Configuration)> {
-    let world = World::start_on(Cloud::Docker).await?;
-    let after = world.cluster();
-    let Ok(image) = std::env::var("INFERADB_TEST_OLDER_TALOS_IMAGE") else {
-        let _ = writeln!(
-            std::io::stderr(),
-            "skipped: another Talos on Docker: INFERADB_TEST_OLDER_TALOS_IMAGE names no image of {BEFORE}"
-        );
-        return None;
-    };
-    let before = after.clone().with_cluster(|it| {
-        BEFORE.clone_into(&mut it.talos_version);
-        it.image = Some(image);
-    });
-    Some((world, before, after))
-}
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::engine::OLDER_TALOS as BEFORE;
+use crate::harness::world::{Cloud, World};
 
 fn versions(cluster: &Json) -> BTreeSet<String> {
     let nodes = cluster["nodes"].as_object().unwrap();
@@ -44,10 +23,10 @@ fn addresses(cluster: &Json) -> BTreeMap<String, String> {
     nodes.iter().map(|(name, node)| (name.clone(), node["private_ip"].as_str().unwrap().to_owned())).collect()
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn replaces_containers_one_at_a_time_and_keeps_their_volumes() {
-    let Some((world, before, after)) = older().await else { return };
-    let workspace = world.workspace(Kind::Terraform, &before);
+#[acceptance(docker)]
+async fn replaces_containers_one_at_a_time_and_keeps_their_volumes(kind: Kind) {
+    let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
+    let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     let old = cluster(&workspace).await;
     assert_eq!(versions(&old), [BEFORE.to_owned()].into());
@@ -84,15 +63,15 @@ fn one_at_a_time(calls: &[Call]) {
     assert!(steps.chunks(2).all(|pair| pair == ["POST /containers/stop", "POST /containers/start"]), "{steps:?}");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resumes_an_upgrade_after_the_provider_was_killed() {
-    let Some((world, before, after)) = older().await else { return };
+#[acceptance(docker)]
+async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
+    let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let before = before.with_cluster(|it| it.workers = 1);
     let after = after.with_cluster(|it| it.workers = 1);
     // The old container is renamed, then stopped, then its replacement starts.
     for at in ["POST /containers/rename", "POST /containers/stop", "POST /containers/start"] {
         eprintln!("killed at {at}");
-        let workspace = world.workspace(Kind::OpenTofu, &before);
+        let workspace = world.workspace(kind, &before);
         workspace.apply().await.unwrap().succeeds();
         let nodes = world.node_ids().await;
         workspace.write("main.tf", &after.hcl()).unwrap();
@@ -110,10 +89,10 @@ async fn resumes_an_upgrade_after_the_provider_was_killed() {
 }
 
 /// The old and the new container of a node have the same volumes.
-#[tokio::test(flavor = "multi_thread")]
-async fn starts_no_replacement_of_a_container_that_does_not_stop() {
-    let Some((world, before, after)) = older().await else { return };
-    let workspace = world.workspace(Kind::Terraform, &before.with_cluster(|it| it.workers = 1));
+#[acceptance(docker)]
+async fn starts_no_replacement_of_a_container_that_does_not_stop(kind: Kind) {
+    let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
+    let workspace = world.workspace(kind, &before.with_cluster(|it| it.workers = 1));
     workspace.apply().await.unwrap().succeeds();
     workspace.write("main.tf", &after.with_cluster(|it| it.workers = 1).hcl()).unwrap();
     let stop = Matcher::cloud(docker_engine::SERVICE, "POST /containers/stop");
@@ -135,17 +114,17 @@ async fn starts_no_replacement_of_a_container_that_does_not_stop() {
 }
 
 /// Talos v1.13 supports Kubernetes 1.31 to 1.36, and v1.14 supports 1.32 to 1.37. The sandbox notices any other combination.
-#[tokio::test(flavor = "multi_thread")]
-async fn upgrades_talos_and_kubernetes_in_the_supported_order() {
+#[acceptance(docker)]
+async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
     for (old, new) in [("1.31.9", "1.32.9"), ("1.36.1", "1.37.0")] {
-        let Some((world, before, after)) = older().await else { return };
+        let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
         let at = |configuration: Configuration, version: &str| {
             configuration.with_cluster(|it| {
                 (it.control_plane, it.workers) = (1, 1);
                 version.clone_into(&mut it.kubernetes_version);
             })
         };
-        let workspace = world.workspace(Kind::OpenTofu, &at(before, old));
+        let workspace = world.workspace(kind, &at(before, old));
         workspace.apply().await.unwrap().succeeds();
         workspace.write("main.tf", &at(after, new).hcl()).unwrap();
         workspace.apply().await.unwrap().succeeds();
@@ -158,12 +137,12 @@ async fn upgrades_talos_and_kubernetes_in_the_supported_order() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_unsupported_upgrades() {
-    let Some((world, before, after)) = older().await else { return };
+#[acceptance(docker)]
+async fn refuses_unsupported_upgrades(kind: Kind) {
+    let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let one = |configuration: Configuration| configuration.with_cluster(|it| (it.control_plane, it.workers) = (1, 0));
     let (before, after) = (one(before), one(after));
-    let workspace = world.workspace(Kind::Terraform, &before);
+    let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let before_update = world.ledger().newest();

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::kube_api::PodKind;
 use sandbox::ledger::{Call, Fault, Injection, Matcher, Outcome};
 use sandbox::nodes::{Availability, NodeHost};
 
-use crate::assertions::{self, cluster};
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::assertions::{self, cluster};
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 const CONTROL_PLANE: &str = "control-plane";
 
@@ -95,11 +96,11 @@ pub(crate) async fn wait_until_ready(nodes: &NodeHost, instances: &[String]) {
     tokio::time::timeout(Duration::from_secs(30), ready).await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn upgrades_one_minor_version_after_the_other() {
+#[acceptance]
+async fn upgrades_one_minor_version_after_the_other(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let workspace = create(&world, Kind::Terraform, &configuration(&world, "v1.12.0", 4)).await;
+    let workspace = create(&world, kind, &configuration(&world, "v1.12.0", 4)).await;
     let instances_before = instances(&workspace).await;
     for (version, max_unavailable) in [("v1.13.9", 1), ("v1.14.1", 2)] {
         add_pods(nodes, &instances_before, 100);
@@ -129,10 +130,10 @@ async fn upgrades_one_minor_version_after_the_other() {
 }
 
 /// The installer of the second control-plane node fails.
-async fn stops_if_an_installer_refuses(from: &str, to: &str, reason: &[&str]) {
+async fn stops_if_an_installer_refuses(kind: Kind, from: &str, to: &str, reason: &[&str]) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let workspace = create(&world, Kind::Terraform, &configuration(&world, from, 2)).await;
+    let workspace = create(&world, kind, &configuration(&world, from, 2)).await;
     let second = instances(&workspace).await["control-plane-1"].clone();
     let fault = Fault::Refuse { code: "1".to_owned(), message: "no GPT partition table".to_owned() };
     let injection = world.ledger().inject(Matcher::node("install").on(&second), Injection::Fault(fault), None);
@@ -154,22 +155,22 @@ async fn stops_if_an_installer_refuses(from: &str, to: &str, reason: &[&str]) {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_if_an_installer_refuses_after_the_request() {
-    stops_if_an_installer_refuses("v1.12.0", "v1.13.9", &["runs Talos v1.12.0", "instead of v1.13.9", "system log"]).await;
+#[acceptance]
+async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
+    stops_if_an_installer_refuses(kind, "v1.12.0", "v1.13.9", &["runs Talos v1.12.0", "instead of v1.13.9", "system log"]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_if_an_installer_refuses_before_the_drain() {
-    stops_if_an_installer_refuses("v1.13.9", "v1.14.1", &["no GPT partition table", "still runs v1.13.9"]).await;
+#[acceptance]
+async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
+    stops_if_an_installer_refuses(kind, "v1.13.9", "v1.14.1", &["no GPT partition table", "still runs v1.13.9"]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn names_the_disruption_budget_that_blocks_a_drain() {
+#[acceptance]
+async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let configuration = configuration(&world, "v1.13.9", 2).with_cluster(|it| it.extra = "drain_timeout = \"2s\"".to_owned());
-    let workspace = create(&world, Kind::OpenTofu, &configuration).await;
+    let workspace = create(&world, kind, &configuration).await;
     let instances = instances(&workspace).await;
     let workers = instances.clone().into_iter().filter(|(name, _)| name.starts_with("general")).collect();
     add_pods(nodes, &workers, 0);
@@ -186,12 +187,12 @@ async fn names_the_disruption_budget_that_blocks_a_drain() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn stops_if_a_node_does_not_come_back() {
+#[acceptance]
+async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let configuration = configuration(&world, "v1.14.1", 2).with_cluster(|it| it.control_plane = 1);
-    let workspace = create(&world, Kind::Terraform, &configuration).await;
+    let workspace = create(&world, kind, &configuration).await;
     let instances = instances(&workspace).await;
     let workers = [instances["general-0"].clone(), instances["general-1"].clone()];
     // Only the workers need the upgrade, so that little precedes the wait.
@@ -227,11 +228,11 @@ async fn stops_if_a_node_does_not_come_back() {
     finish(&world, &workspace).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn lists_the_steps_of_an_upgrade_that_skips_a_version() {
+#[acceptance]
+async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     let world = World::start().await;
     let one = |version: &str| configuration(&world, version, 0).with_cluster(|it| it.control_plane = 1);
-    let workspace = create(&world, Kind::Terraform, &one("v1.12.0")).await;
+    let workspace = create(&world, kind, &one("v1.12.0")).await;
     let before = world.ledger().newest();
     workspace.write("main.tf", &one("v1.14.1").hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&[
@@ -248,12 +249,11 @@ async fn lists_the_steps_of_an_upgrade_that_skips_a_version() {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn nodes_that_are_down_count_as_unavailable() {
+#[acceptance]
+async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
-    let workspace =
-        create(&world, Kind::OpenTofu, &configuration(&world, "v1.13.9", 4).with_cluster(|it| it.control_plane = 1)).await;
+    let workspace = create(&world, kind, &configuration(&world, "v1.13.9", 4).with_cluster(|it| it.control_plane = 1)).await;
     let down = instances(&workspace).await["general-3"].clone();
     nodes.with_kubernetes(&down, |kubernetes, node| kubernetes.set_ready(node, false, "KubeletNotReady", "PLEG is not healthy"));
     let upgraded = configuration(&world, "v1.14.1", 4).with_cluster(|it| it.control_plane = 1);
@@ -268,14 +268,14 @@ async fn nodes_that_are_down_count_as_unavailable() {
 }
 
 /// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would have no API server.
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves() {
+#[acceptance]
+async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves(kind: Kind) {
     let world = World::start().await;
     let at = |version: &str| configuration(&world, version, 1).with_cluster(|it| it.control_plane = 1);
     let patch = r#"yamlencode({ cluster = { apiServer = { extraArgs = { tls-min-version = "VersionTLS12" } } } })"#;
     let with_argument =
         |version: &str| at(version).with_cluster(|it| it.control_plane_extra = format!("config_patches = [{patch}]"));
-    let workspace = create(&world, Kind::Terraform, &with_argument("v1.13.9")).await;
+    let workspace = create(&world, kind, &with_argument("v1.13.9")).await;
 
     workspace.write("main.tf", &with_argument("v1.14.1").hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&["tls-min-version", "only Talos can set this argument"]);

@@ -1,24 +1,25 @@
 //! Wrong credentials, accounts, endpoints and environments.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use super::{assert_refused, create_region, shared};
-use crate::configuration::Configuration;
+use super::attributes::{assert_refused, create_region};
+use crate::harness::configuration::Configuration;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn lists_the_sources_of_missing_credentials() {
-    let world = shared();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+#[acceptance]
+async fn lists_the_sources_of_missing_credentials(kind: Kind) {
+    let world = &World::start().await;
+    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.unset("AWS_ACCESS_KEY_ID");
     workspace.unset("AWS_SECRET_ACCESS_KEY");
     workspace.plan().await.unwrap().fails().says(&["credentials", "AWS_ACCESS_KEY_ID", "profile"]);
     world.assert_unchanged_since(0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn explains_missing_credentials_without_rust_types() {
-    let world = shared();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+#[acceptance]
+async fn explains_missing_credentials_without_rust_types(kind: Kind) {
+    let world = &World::start().await;
+    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE"] {
         workspace.unset(name);
     }
@@ -33,9 +34,10 @@ async fn explains_missing_credentials_without_rust_types() {
     world.assert_unchanged_since(0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_accounts_that_are_not_allowed() {
+#[acceptance]
+async fn refuses_accounts_that_are_not_allowed(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::region(world.cidr())
                 .with(|it| "allowed_account_ids = [\"999999999999\"]".clone_into(&mut it.provider_extra))
@@ -45,9 +47,10 @@ async fn refuses_accounts_that_are_not_allowed() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_account_ids() {
+#[acceptance]
+async fn refuses_invalid_account_ids(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::region(world.cidr()).with(|it| "allowed_account_ids = [\"abc\"]".clone_into(&mut it.provider_extra))
         },
@@ -56,9 +59,10 @@ async fn refuses_invalid_account_ids() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_role_arns() {
+#[acceptance]
+async fn refuses_invalid_role_arns(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::region(world.cidr()).with(|it| {
                 "aws {\n assume_role {\n role_arn = \"foo\"\n }\n }".clone_into(&mut it.provider_extra);
@@ -69,18 +73,18 @@ async fn refuses_invalid_role_arns() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_endpoints() {
-    let world = shared();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+#[acceptance]
+async fn refuses_invalid_endpoints(kind: Kind) {
+    let world = &World::start().await;
+    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     workspace.set("AWS_ENDPOINT_URL", "foo");
     workspace.plan().await.unwrap().fails().says(&["AWS_ENDPOINT_URL", "`foo` is not a URL", "in the environment"]);
     world.assert_unchanged_since(0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_change_resources_of_another_account() {
-    let (world, mut workspace, _) = create_region().await;
+#[acceptance]
+async fn refuses_to_change_resources_of_another_account(kind: Kind) {
+    let (world, mut workspace, _) = create_region(kind).await;
     let number = world.ledger().newest();
     for (name, value) in world.aws().env_of(1) {
         workspace.set(&name, value);
@@ -89,20 +93,20 @@ async fn refuses_to_change_resources_of_another_account() {
     world.assert_unchanged_since(number);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_to_change_resources_of_another_environment() {
-    let (world, workspace, configuration) = create_region().await;
+#[acceptance]
+async fn refuses_to_change_resources_of_another_environment(kind: Kind) {
+    let (world, workspace, configuration) = create_region(kind).await;
     let number = world.ledger().newest();
     workspace.write("main.tf", &configuration.with(|it| "staging".clone_into(&mut it.environment)).hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&["environment", "test", "staging"]);
     world.assert_unchanged_since(number);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_regions_of_another_environment() {
-    let world = shared();
+#[acceptance]
+async fn refuses_regions_of_another_environment(kind: Kind) {
+    let world = &World::start().await;
     let configuration = Configuration::region(world.cidr());
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     let backup =
         "resource \"inferadb_fdb_backup\" \"b\" {\n name = \"inferadb-b\"\n region_id = \"other/aws/us-east-1/nyc1\"\n}\n";
     workspace.write("backup.tf", backup).unwrap();

@@ -1,102 +1,88 @@
 //! Plans refuse invalid configurations with an error for the attribute, and change nothing.
 
-mod accounts;
-
-use std::sync::{OnceLock, mpsc};
-
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
-use crate::configuration::Configuration;
-use crate::world::World;
-
-/// Returns the sandbox that all plans share. None of them changes it.
-fn shared() -> &'static World {
-    static WORLD: OnceLock<World> = OnceLock::new();
-    WORLD.get_or_init(|| {
-        let (sender, receiver) = mpsc::channel();
-        // The sandbox needs a runtime that lives longer than that of the first test.
-        std::thread::spawn(move || {
-            let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-            runtime.block_on(async move {
-                sender.send(World::start().await).ok().unwrap();
-                std::future::pending::<()>().await;
-            });
-        });
-        receiver.recv().unwrap()
-    })
-}
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// Asserts that the plan fails with an error that contains all `words`, and changes nothing.
-async fn assert_refused(configuration: impl Fn(&World) -> Configuration, words: &[&str]) {
-    let world = shared();
-    let workspace = world.workspace(Kind::Terraform, &configuration(world));
+pub(super) async fn assert_refused(kind: Kind, configuration: impl Fn(&World) -> Configuration, words: &[&str]) {
+    let world = &World::start().await;
+    let workspace = world.workspace(kind, &configuration(world));
     workspace.plan().await.unwrap().fails().says(words);
     world.assert_unchanged_since(0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_an_even_number_of_control_plane_nodes() {
+#[acceptance]
+async fn refuses_an_even_number_of_control_plane_nodes(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 2),
         &["count", "Use 1, 3, 5 or 7"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_zero_control_plane_nodes() {
+#[acceptance]
+async fn refuses_zero_control_plane_nodes(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 0),
         &["count", "Use 1, 3, 5 or 7"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_unknown_machine_types() {
+#[acceptance]
+async fn refuses_unknown_machine_types(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| "m99.huge".clone_into(&mut it.control_plane_type)),
         &["machine_type", "m99.huge"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_machine_types_that_cannot_boot_the_image() {
+#[acceptance]
+async fn refuses_machine_types_that_cannot_boot_the_image(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane_type = "t2.medium".to_owned()),
         &["`t2.medium` cannot boot", "UEFI"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_small_networks() {
-    assert_refused(|_| Configuration::region("127.10.0.0/24"), &["cidr_block", "too small"]).await;
+#[acceptance]
+async fn refuses_small_networks(kind: Kind) {
+    assert_refused(kind, |_| Configuration::region("127.10.0.0/24"), &["cidr_block", "too small"]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_networks_that_overlap_the_pods() {
-    assert_refused(|_| Configuration::region("10.244.0.0/16"), &["cidr_block", "10.244.0.0/16", "pods"]).await;
+#[acceptance]
+async fn refuses_networks_that_overlap_the_pods(kind: Kind) {
+    assert_refused(kind, |_| Configuration::region("10.244.0.0/16"), &["cidr_block", "10.244.0.0/16", "pods"]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_networks_that_overlap_the_services() {
-    assert_refused(|_| Configuration::region("10.100.0.0/16"), &["cidr_block", "10.96.0.0/12", "services"]).await;
+#[acceptance]
+async fn refuses_networks_that_overlap_the_services(kind: Kind) {
+    assert_refused(kind, |_| Configuration::region("10.100.0.0/16"), &["cidr_block", "10.96.0.0/12", "services"]).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_pods_that_overlap_the_services() {
+#[acceptance]
+async fn refuses_pods_that_overlap_the_services(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| "pod_cidr = \"10.97.0.0/16\"".clone_into(&mut it.extra)),
         &["pod_cidr", "10.97.0.0/16", "10.96.0.0/12"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_pods_that_overlap_a_planned_network() {
+#[acceptance]
+async fn refuses_pods_that_overlap_a_planned_network(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             let pods = format!("pod_cidr = \"{}\"", world.cidr());
             Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = pods)
@@ -106,18 +92,20 @@ async fn refuses_pods_that_overlap_a_planned_network() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_unknown_regions() {
+#[acceptance]
+async fn refuses_unknown_regions(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::region(world.cidr()).with(|it| "mars1".clone_into(&mut it.region_name)),
         &["name", "mars1"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_unknown_failover_roles() {
+#[acceptance]
+async fn refuses_unknown_failover_roles(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::region(world.cidr())
                 .with(|it| "dns {\n zone = \"inferadb.com\"\n failover = \"TERTIARY\"\n }".clone_into(&mut it.region_extra))
@@ -127,37 +115,41 @@ async fn refuses_unknown_failover_roles() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_talos_versions() {
+#[acceptance]
+async fn refuses_invalid_talos_versions(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| "1.13".clone_into(&mut it.talos_version)),
         &["talos_version", "1.13"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_kubernetes_versions() {
+#[acceptance]
+async fn refuses_invalid_kubernetes_versions(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| "latest".clone_into(&mut it.kubernetes_version)),
         &["kubernetes_version", "latest"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_unsupported_kubernetes_versions() {
+#[acceptance]
+async fn refuses_unsupported_kubernetes_versions(kind: Kind) {
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| "1.29.0".clone_into(&mut it.kubernetes_version)),
         &["kubernetes_version", "1.32"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_machine_configs_that_are_too_large() {
+#[acceptance]
+async fn refuses_machine_configs_that_are_too_large(kind: Kind) {
     let sans: Vec<String> = (0..8000_u32).map(|n| format!("\"{:08x}.example.com\"", n.wrapping_mul(2_654_435_761))).collect();
     assert_refused(
+        kind,
         |world| {
             let extra = format!("cert_sans = [{}]", sans.join(", "));
             Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra)
@@ -167,8 +159,8 @@ async fn refuses_machine_configs_that_are_too_large() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_two_clusters_with_ingress() {
+#[acceptance]
+async fn refuses_two_clusters_with_ingress(kind: Kind) {
     let other = r#"ingress = true
 }
 
@@ -184,31 +176,35 @@ resource "inferadb_cluster" "other" {
     machine_type = "medium"
   }"#;
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = other.to_owned()),
         &["already receives the ingress traffic of region `nyc1`", "ingress = false"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_nulls() {
+#[acceptance]
+async fn refuses_nulls(kind: Kind) {
     for (extra, place) in [("config_patches = [null]", "config_patches[0]"), ("cert_sans = [null]", "cert_sans[0]")] {
         assert_refused(
+            kind,
             |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = extra.to_owned()),
             &["contains null", place],
         )
         .await;
     }
     assert_refused(
+        kind,
         |world| Configuration::region(world.cidr()).with(|it| it.region_extra = "dns {\n zone = null\n }".to_owned()),
         &["`zone` is required", "dns.zone"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_patches_that_are_not_yaml() {
+#[acceptance]
+async fn refuses_patches_that_are_not_yaml(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::cluster(world.cidr()).with_cluster(|it| "config_patches = [\"machine: [\"]".clone_into(&mut it.extra))
         },
@@ -217,9 +213,10 @@ async fn refuses_patches_that_are_not_yaml() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_patches_with_unknown_fields() {
+#[acceptance]
+async fn refuses_patches_with_unknown_fields(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::cluster(world.cidr()).with_cluster(|it| {
                 "config_patches = [yamlencode({ machine = { sysctl = { a = \"b\" } } })]".clone_into(&mut it.extra);
@@ -230,26 +227,28 @@ async fn refuses_patches_with_unknown_fields() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_patches_whose_aliases_fill_the_memory() {
+#[acceptance]
+async fn refuses_patches_whose_aliases_fill_the_memory(kind: Kind) {
     // 1 MB of text that 20,000 aliases repeat.
     let text = r#"join("", [for n in range(100) : join("", [for m in range(1000) : "0123456789"])])"#;
     let aliases = r#"join(", ", [for n in range(20) : join(", ", [for m in range(1000) : "*a"])])"#;
     let patch = format!("config_patches = [\"a: &a \\\"${{{text}}}\\\"\\nb: [${{{aliases}}}]\\n\"]");
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.clone()),
         &["config_patches", "aliases repeat this text too often"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_labels_and_taints_that_cost_workers_all_labels() {
+#[acceptance]
+async fn refuses_labels_and_taints_that_cost_workers_all_labels(kind: Kind) {
     for (patch, words) in [
         (r#"labels = { "node-role.kubernetes.io/worker" = "", team = "data" }"#, "node-role.kubernetes.io/worker"),
         (r#"taints = { dedicated = "data:NoSchedule" }"#, "KubeNodeConfig: taints"),
     ] {
         assert_refused(
+            kind,
             |world| {
                 let document = format!(r#"{{ apiVersion = "v1alpha1", kind = "KubeNodeConfig", {patch} }}"#);
                 let extra = format!("config_patches = [yamlencode({document})]");
@@ -261,20 +260,22 @@ async fn refuses_labels_and_taints_that_cost_workers_all_labels() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_one_hostname_for_several_nodes() {
+#[acceptance]
+async fn refuses_one_hostname_for_several_nodes(kind: Kind) {
     let patch =
         r#"config_patches = [yamlencode({ apiVersion = "v1alpha1", kind = "HostnameConfig", auto = "off", hostname = "node" })]"#;
     assert_refused(
+        kind,
         |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.to_owned()),
         &["5 nodes have the hostname `node`", "the control plane and pool `general`"],
     )
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_machine_types_that_some_zones_lack() {
+#[acceptance]
+async fn refuses_machine_types_that_some_zones_lack(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             let zones = r#"zones = ["us-east-1a", "us-east-1b", "us-east-1e"]"#;
             Configuration::cluster(world.cidr()).with(|it| it.region_extra = zones.to_owned())
@@ -284,9 +285,10 @@ async fn refuses_machine_types_that_some_zones_lack() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_tags_that_differ_only_in_case() {
+#[acceptance]
+async fn refuses_tags_that_differ_only_in_case(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::region(world.cidr()).with(|it| {
                 "default_tags = { Team = \"a\" }".clone_into(&mut it.provider_extra);
@@ -299,41 +301,42 @@ async fn refuses_tags_that_differ_only_in_case() {
 }
 
 /// Creates a region.
-async fn create_region() -> (World, Workspace, Configuration) {
+pub(super) async fn create_region(kind: Kind) -> (World, Workspace, Configuration) {
     let world = World::start().await;
     let configuration = Configuration::region(world.cidr());
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     (world, workspace, configuration)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_networks_that_overlap_another_region() {
-    let (world, _first, configuration) = create_region().await;
+#[acceptance]
+async fn refuses_networks_that_overlap_another_region(kind: Kind) {
+    let (world, _first, configuration) = create_region(kind).await;
     let number = world.ledger().newest();
     let second = configuration.with(|it| {
         "nyc2".clone_into(&mut it.region_name);
         "provider_region = \"us-east-1\"".clone_into(&mut it.region_extra);
     });
-    let workspace = world.workspace(Kind::Terraform, &second);
+    let workspace = world.workspace(kind, &second);
     workspace.plan().await.unwrap().fails().says(&["cidr_block", &world.cidr(), "nyc1"]);
     world.assert_unchanged_since(number);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_nothing_without_the_dns_zone() {
+#[acceptance]
+async fn creates_nothing_without_the_dns_zone(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::region(world.cidr())
         .with(|it| "dns {\n    zone   = \"nobody.example\"\n    record = \"api\"\n  }".clone_into(&mut it.region_extra));
-    let workspace = world.workspace(Kind::OpenTofu, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().fails().says(&["nobody.example"]);
     world.assert_unchanged_since(0);
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_dns_records_that_include_the_zone() {
+#[acceptance]
+async fn refuses_dns_records_that_include_the_zone(kind: Kind) {
     assert_refused(
+        kind,
         |world| {
             Configuration::region(world.cidr()).with(|it| {
                 "dns {\n zone = \"inferadb.com\"\n record = \"api.inferadb.com\"\n }".clone_into(&mut it.region_extra);
@@ -344,21 +347,21 @@ async fn refuses_dns_records_that_include_the_zone() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn warns_about_missing_dns_zones() {
-    let world = shared();
+#[acceptance]
+async fn warns_about_missing_dns_zones(kind: Kind) {
+    let world = &World::start().await;
     let configuration = Configuration::region(world.cidr())
         .with(|it| "dns {\n zone = \"no-such-zone.example\"\n }".clone_into(&mut it.region_extra));
-    let workspace = world.workspace(Kind::Terraform, &configuration);
+    let workspace = world.workspace(kind, &configuration);
     workspace.plan().await.unwrap().has_changes().warns(&["The DNS zone `no-such-zone.example` does not exist yet"]);
     world.assert_unchanged_since(0);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_two_clusters_with_the_same_name() {
-    let world = shared();
+#[acceptance]
+async fn refuses_two_clusters_with_the_same_name(kind: Kind) {
+    let world = &World::start().await;
     let hcl = Configuration::cluster(world.cidr()).hcl();
-    let workspace = world.workspace(Kind::Terraform, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
     let second = &hcl[hcl.find("resource \"inferadb_cluster\"").unwrap()..];
     workspace.write("second.tf", &second.replacen("\"demo\"", "\"second\"", 1)).unwrap();
     workspace.plan().await.unwrap().fails().says(&["name", "Two `inferadb_cluster` resources have the ID"]);

@@ -1,17 +1,18 @@
 //! Settings in the `provider` block override those of the environment.
 
+use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 
-use crate::configuration::Configuration;
-use crate::world::World;
+use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 /// AWS' SDK refuses to combine the sandbox's URL with FIPS or dual-stack endpoints.
-#[tokio::test(flavor = "multi_thread")]
-async fn the_provider_block_can_disable_types_of_endpoints() {
+#[acceptance]
+async fn the_provider_block_can_disable_types_of_endpoints(kind: Kind) {
     let world = World::start().await;
     let configured =
         |setting: &str| Configuration::region(world.cidr()).with(|it| it.provider_extra = format!("aws {{\n{setting}\n}}")).hcl();
-    let mut workspace = world.workspace(Kind::Terraform, &Configuration::region(world.cidr()));
+    let mut workspace = world.workspace(kind, &Configuration::region(world.cidr()));
     for (variable, attribute) in
         [("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint"), ("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint")]
     {

@@ -1,0 +1,7 @@
+//! Which state manages a resource, and what happens to resources of others.
+
+mod create_before_destroy;
+mod import;
+mod lost_state;
+mod shared_account;
+mod two_states;

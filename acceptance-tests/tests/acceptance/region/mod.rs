@@ -1,0 +1,6 @@
+//! `inferadb_region`.
+
+mod existing_network;
+mod failover;
+mod lifecycle;
+mod private_topology;

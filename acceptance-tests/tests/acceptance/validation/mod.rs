@@ -1,0 +1,5 @@
+//! Configurations that the plan refuses.
+
+mod accounts;
+mod attributes;
+mod provider_settings;
