@@ -17,9 +17,9 @@ fi
 
 # If the caller has a CLI configuration, it says where the provider comes from.
 if [ -z "${TF_CLI_CONFIG_FILE:-}" ]; then
-  scripts/need.sh rust
-  echo "Building the provider (the first build takes a few minutes)"
-  cargo build --quiet --locked --workspace --bin terraform-provider-inferadb
+  cargo xtask preflight
+  echo "Building the provider"
+  cargo build --quiet --locked --package terraform-provider-inferadb
   export TF_CLI_CONFIG_FILE=$dev/cli.tfrc
   cat >"$TF_CLI_CONFIG_FILE" <<TEXT
 disable_checkpoint = true

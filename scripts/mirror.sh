@@ -21,9 +21,9 @@ mirror=${1:-.build/mirror}
 
 provider=${INFERADB_PROVIDER:-}
 if [ -z "$provider" ]; then
-  scripts/need.sh rust
-  echo "Building the provider (the first build takes a few minutes)" >&2
-  cargo build --quiet --locked --workspace --bin terraform-provider-inferadb
+  cargo xtask preflight
+  echo "Building the provider" >&2
+  cargo build --quiet --locked --package terraform-provider-inferadb
   provider=${CARGO_TARGET_DIR:-target}/debug/terraform-provider-inferadb
 fi
 

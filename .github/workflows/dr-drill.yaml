@@ -24,7 +24,7 @@ jobs:
         with:
           terraform_version: 1.11.4
           terraform_wrapper: false
-      - run: make mirror .build/bin/helm # before the build can read any credentials
+      - run: make mirror && cargo xtask tools helm # before the build can read any credentials
       - run: printenv ACCOUNT_TFVARS >terraform/environments/staging/account.auto.tfvars
         env:
           ACCOUNT_TFVARS: ${{ vars.ACCOUNT_TFVARS }}

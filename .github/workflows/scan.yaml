@@ -25,3 +25,5 @@ jobs:
           path: .build/sbom.cdx.json
           include-hidden-files: true
       - run: make scan
+      - run: cargo install --locked cargo-deny@0.19.0 && cargo deny --locked check advisories
+        if: ${{ !cancelled() }}

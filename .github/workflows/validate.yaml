@@ -1,4 +1,4 @@
-# Runs all tests, and shows on each pull request what it changes in each cluster.
+# Runs the tests, and shows on each pull request what it changes in each cluster.
 name: Validate
 on:
   pull_request:
@@ -12,7 +12,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -22,7 +22,8 @@ jobs:
         with:
           terraform_version: 1.11.4
           terraform_wrapper: false
-      - run: .ci/run
+      - run: cargo install --locked cargo-deny@0.19.0
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run # the tests start their own Docker engine
 
   diff:
     if: github.event_name == 'pull_request'
@@ -37,7 +38,7 @@ jobs:
           persist-credentials: false
           fetch-depth: 2 # the merge commit and its parents
       - uses: ./.github/actions/setup
-      - run: make flux
+      - run: make flux # downloads the schemas with `flux inferadb schemas`
       - run: make flux-diff BASE=HEAD^1 OUTPUT=markdown | tee "$RUNNER_TEMP/diff.md" >>"$GITHUB_STEP_SUMMARY"
         shell: bash # with pipefail
         continue-on-error: true # after a chart upgrade, only one version can be rendered. The pull request comment lists what is not compared

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the images for the tests and loads them into a Docker engine, without an image registry: `images.sh HOST FOLDER`.
 #   tests/haproxy:1      HAProxy from Debian
-#   tests/versitygw:1    Versity's S3 gateway, built from its Go module
+#   tests/versitygw:1    Versity's S3 gateway, from `cargo xtask tools versitygw`
 #   tests/talos:VERSION  a simulated Talos node (../sandbox/src/bin/talos-node.rs)
 # INFERADB_TEST_TALOS_VERSIONS lists the versions (default: v1.13.9 v1.14.1).
 set -euo pipefail
@@ -34,7 +34,6 @@ haproxy() {
 
 versitygw() {
     local root=$work/versitygw
-    make --silent -C "$here/../.." .build/bin/versitygw
     mkdir -p "$root/app" "$root/data" "$root/tmp"
     cp "$here/../../.build/bin/versitygw" "$root/app/"
     import tests/versitygw:1 "$root" 'ENTRYPOINT ["/app/versitygw"]'

@@ -1,15 +1,10 @@
 #!/usr/bin/env bash
 # Starts a Docker engine for the tests, with a Unix socket in FOLDER: `start.sh FOLDER`. `stop.sh FOLDER` stops it.
-# Requires root and dockerd. Exits with 3 if they are missing.
+# Requires root and dockerd.
 set -euo pipefail
 
 folder=$(mkdir -p "$1" && cd "$1" && pwd)
 here=$(cd "$(dirname "$0")" && pwd)
-
-if [ "$(id -u)" != 0 ] || ! command -v dockerd >/dev/null || ! command -v runc >/dev/null; then
-    echo "cannot start a Docker engine: this requires root, dockerd and runc (Debian: apt-get install docker.io iptables)" >&2
-    exit 3
-fi
 
 mkdir -p "$folder/world"
 GOGC=400 TALOS_WORLD=$folder/world setsid dockerd --host "unix://$folder/docker.sock" --data-root "$folder/data" --exec-root "$folder/exec" \

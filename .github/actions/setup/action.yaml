@@ -13,5 +13,9 @@ runs:
         key: ${{ github.job }}-${{ runner.os }}-${{ hashFiles('Cargo.lock', 'rust-toolchain.toml', 'acceptance-tests/tools/*/go.sum') }}
         path: |
           ~/.cache/go-build
+          ~/.cargo/.crates*
+          ~/.cargo/bin/cargo-deny
           ~/.cargo/registry
+          .build/bin
+          .build/stamps
           target

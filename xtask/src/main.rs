@@ -1,0 +1,61 @@
+//! Developer tasks: `cargo xtask --help`. The Makefile has short names for the common ones.
+
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the output of the program")]
+
+mod docs;
+mod flux;
+mod format;
+mod preflight;
+mod test;
+mod tools;
+mod workspace;
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use clap::Parser;
+use xshell::Shell;
+
+/// Developer tasks.
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask")]
+enum Task {
+    /// Run the checks that need only Rust: formatting, clippy and unit tests
+    Check,
+    /// Run all checks and tests of a tier, or some tests
+    Test(test::Args),
+    /// Provide the programs and files that tests use, in .build
+    Tools(tools::Args),
+    /// Format all sources, and wrap prose and comments
+    Fmt,
+    /// Generate all pages and tables
+    Docs,
+    /// Build and validate all clusters in flux/
+    Flux,
+    /// Check that this machine has the programs and the memory to compile the provider
+    Preflight(preflight::Args),
+}
+
+fn run(task: Task) -> anyhow::Result<()> {
+    let sh = Shell::new()?;
+    sh.change_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize()?);
+    match task {
+        Task::Check => test::check(&sh),
+        Task::Test(args) => test::run(&sh, &args),
+        Task::Tools(args) => tools::run(&sh, &args),
+        Task::Fmt => format::run(&sh),
+        Task::Docs => docs::run(&sh),
+        Task::Flux => flux::run(&sh),
+        Task::Preflight(args) => preflight::run(&sh, &args),
+    }
+}
+
+fn main() -> ExitCode {
+    match run(Task::parse()) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("error: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}

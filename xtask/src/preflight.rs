@@ -1,0 +1,71 @@
+//! Checks the machine before a long build. Without enough memory, the compiler is killed after minutes, and does not say why.
+
+use anyhow::{Result, bail, ensure};
+use sysinfo::System;
+use xshell::Shell;
+
+use crate::tools::{Toolbox, find, require};
+use crate::workspace::built;
+
+const GB: u64 = 1_000_000_000;
+/// The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
+const NEEDED: u64 = 8 * GB;
+
+#[derive(clap::Args)]
+pub(crate) struct Args {
+    /// Also check what the sandbox needs
+    #[arg(long)]
+    sandbox: bool,
+}
+
+pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
+    require(sh, if args.sandbox { &["cc", "python3"] } else { &["cc"] })?;
+    if args.sandbox {
+        let is_installed = ["terraform", "tofu"].iter().any(|name| find(sh, name).is_some());
+        ensure!(
+            is_installed || sh.var_os("TF_BIN").is_some() || Toolbox::new(sh).program("tofu").exists(),
+            "neither terraform nor tofu is on PATH. Install one: https://developer.hashicorp.com/terraform/install or \
+             https://opentofu.org/docs/intro/install/"
+        );
+    }
+    memory(sh)
+}
+
+/// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other programs are closed.
+pub(crate) fn memory(sh: &Shell) -> Result<()> {
+    let compiled = sh.read_dir(built(sh, "deps")).unwrap_or_default();
+    let is_sdk = |name: &str| name.starts_with("libaws_sdk_ec2-") && name.rsplit('.').next() == Some("rlib");
+    if compiled.iter().filter_map(|file| file.file_name()?.to_str()).any(is_sdk) {
+        return Ok(());
+    }
+    let mut system = System::new();
+    system.refresh_memory();
+    let total = system.cgroup_limits().map_or(system.total_memory(), |limits| limits.total_memory);
+    if let Some(warning) = judge(total + system.total_swap(), system.available_memory().min(total) + system.free_swap())? {
+        eprintln!("warning: {warning}");
+    }
+    eprintln!("The first build compiles the AWS SDK. On two cores, it takes about a quarter of an hour.");
+    Ok(())
+}
+
+/// Both amounts are in bytes, and include swap space.
+fn judge(total: u64, available: u64) -> Result<Option<String>> {
+    let gigabytes = |bytes: u64| format!("{}.{} GB", bytes / GB, bytes % GB * 10 / GB);
+    let need = format!("compiling the AWS SDK takes {} GB of memory", NEEDED / GB);
+    if total < NEEDED {
+        bail!("{need}, and this machine has {}. Add memory or swap space. In a container or VM, raise its limit.", gigabytes(total));
+    }
+    Ok((available < NEEDED).then(|| format!("{need}, and only {} are free. Close other programs.", gigabytes(available))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refuses_a_small_machine_and_warns_on_a_busy_one() {
+        assert!(judge(4_100_000_000, 4 * GB).unwrap_err().to_string().contains("8 GB of memory, and this machine has 4.1 GB"));
+        assert!(judge(16 * GB, 3 * GB).unwrap().unwrap().contains("only 3.0 GB are free"));
+        assert_eq!(judge(16 * GB, 8 * GB).unwrap(), None);
+    }
+}

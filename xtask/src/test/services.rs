@@ -1,0 +1,84 @@
+//! What runs beside the Rust tests: the sandbox's Python servers, and a Docker engine with simulated nodes.
+
+use std::fs::File;
+use std::io::{BufRead as _, BufReader};
+use std::process::{Child, Command, Stdio};
+
+use anyhow::{Context as _, Result, ensure};
+use tempfile::TempDir;
+use xshell::{Shell, cmd};
+
+use crate::tools::{Toolbox, run_quietly};
+use crate::workspace::built;
+
+const ENGINE: &str = "acceptance-tests/engine";
+
+/// Running services. They stop when this is dropped.
+pub(super) struct Services<'s> {
+    sh: &'s Shell,
+    /// The environment variables with which tests find them.
+    pub(super) env: Vec<(String, String)>,
+    processes: Vec<Child>,
+    engine: Option<TempDir>,
+}
+
+impl<'s> Services<'s> {
+    /// With `docker`, starts an engine unless `INFERADB_TEST_DOCKER_HOST` names one.
+    pub(super) fn start(sh: &'s Shell, docker: bool) -> Result<Self> {
+        let mut services = Self { sh, env: Vec::new(), processes: Vec::new(), engine: None };
+        services.start_python()?;
+        if docker && sh.var_os("INFERADB_TEST_DOCKER_HOST").is_none() {
+            services.start_docker().context("cannot start a Docker engine")?;
+        }
+        Ok(services)
+    }
+
+    fn start_python(&mut self) -> Result<()> {
+        let mut servers = Command::new(built(self.sh, "python-servers")).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+        let output = servers.stdout.take();
+        self.processes.push(servers);
+        let mut line = String::new();
+        BufReader::new(output.context("no pipe to the Python servers")?).read_line(&mut line)?;
+        ensure!(!line.is_empty(), "the sandbox's Python servers did not start");
+        let variables = line.split_whitespace().filter_map(|variable| variable.split_once('='));
+        self.env.extend(variables.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        Ok(())
+    }
+
+    fn start_docker(&mut self) -> Result<()> {
+        let sh = self.sh;
+        Toolbox::new(sh).provide("versitygw")?;
+        // A short path: that of a Unix socket is limited to 108 bytes.
+        let folder = self.engine.insert(tempfile::Builder::new().prefix("inferadb-docker-").tempdir_in("/tmp")?).path().to_owned();
+        run_quietly(cmd!(sh, "{ENGINE}/start.sh {folder}"))?;
+        let (host, world) = (format!("unix://{}/docker.sock", folder.display()), folder.join("world"));
+        let log = File::create(folder.join("nodes.log"))?;
+        self.processes.push(Command::new(built(sh, "container-nodes")).arg(world.join("nodes.sock")).stderr(log).spawn()?);
+        run_quietly(cmd!(sh, "{ENGINE}/images.sh {host} .build/docker-images"))?;
+        let variables = [
+            ("DOCKER_HOST", host.as_str()),
+            ("TALOS_WORLD", &world.display().to_string()),
+            ("PROXY_IMAGE", "tests/haproxy:1"),
+            ("STORE_IMAGE", "tests/versitygw:1"),
+            ("TALOS_IMAGE", "tests/talos:v1.14.1"),
+            ("OLDER_TALOS_IMAGE", "tests/talos:v1.13.9"),
+        ]
+        .map(|(name, value)| (format!("INFERADB_TEST_{name}"), value.to_owned()));
+        self.env.extend(variables);
+        Ok(())
+    }
+}
+
+impl Drop for Services<'_> {
+    fn drop(&mut self) {
+        if let Some(folder) = self.engine.as_ref().map(TempDir::path)
+            && let Err(error) = run_quietly(cmd!(self.sh, "{ENGINE}/stop.sh {folder}"))
+        {
+            eprintln!("warning: the Docker engine may still be running: {error:#}");
+        }
+        for process in &mut self.processes {
+            let _ = process.kill();
+            let _ = process.wait();
+        }
+    }
+}

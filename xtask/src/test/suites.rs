@@ -1,0 +1,87 @@
+//! Which tests belong to which tier. A test declares that by a part of its name, such as `slow` (CONTRIBUTING.md).
+
+use std::time::Duration;
+
+/// Tests that run together.
+pub(super) struct Suite {
+    pub(super) name: &'static str,
+    pub(super) runner: Runner,
+    /// Tools in addition to [`TOOLS`].
+    pub(super) tools: &'static [&'static str],
+    /// How long it takes on two cores once its tools are there.
+    pub(super) duration: Duration,
+}
+
+pub(super) enum Runner {
+    /// Rust tests. In the filter, `{slow}` matches the tests with this part in their name. A test belongs to the first suite that
+    /// matches it.
+    Nextest(&'static str),
+    FluxLive,
+    FluxPolicies,
+}
+
+/// What the tests of `make test` use.
+pub(super) const TOOLS: &[&str] =
+    &["kustomize", "helm", "charts", "cilium", "kubectl", "flux-oracle", "crd-oracle", "machinery", "terraform-docs", "tofu"];
+
+const fn suite(name: &'static str, runner: Runner, minutes: u64, tools: &'static [&'static str]) -> Suite {
+    Suite { name, runner, tools, duration: Duration::from_mins(minutes) }
+}
+
+const CONTROL_PLANE: &[&str] = &[
+    "etcd",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "source-controller",
+    "kustomize-controller",
+    "kwok",
+    "flux-live",
+];
+
+/// The first is that of `make test`. `make test-all` runs all of them in this order.
+pub(super) const SUITES: &[Suite] = &[
+    suite("main", Runner::Nextest("all() - {live} - {slow} - ({opentofu} - {smoke})"), 15, &[]),
+    suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
+    suite("drain", Runner::Nextest("{live} & binary(drain)"), 1, &["etcd", "kube-apiserver"]),
+    suite("flux-live", Runner::FluxLive, 4, CONTROL_PLANE),
+    suite("flux-network", Runner::Nextest("{live}"), 1, &["network-oracle"]),
+    suite("flux-policies", Runner::FluxPolicies, 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),
+    suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 14, &[]),
+    suite("environments", Runner::Nextest("{with_hashicorp_aws}"), 12, &[]),
+    suite("slow", Runner::Nextest("all()"), 25, &[]),
+];
+
+impl Suite {
+    /// Returns nextest's filter for the tests of this suite, if it has Rust tests.
+    pub(super) fn filter(&self) -> Option<String> {
+        let own = self.own_filter()?;
+        let earlier = SUITES.iter().take_while(|suite| suite.name != self.name).filter_map(Self::own_filter);
+        Some(earlier.fold(own, |filter, earlier| format!("{filter} - {earlier}")))
+    }
+
+    fn own_filter(&self) -> Option<String> {
+        let Runner::Nextest(filter) = self.runner else { return None };
+        let expand = |(index, piece): (usize, &str)| if index % 2 == 1 { with_part(piece) } else { piece.to_owned() };
+        Some(format!("({})", filter.split(['{', '}']).enumerate().map(expand).collect::<String>()))
+    }
+}
+
+/// Returns a filter for the tests with a module or function of this name.
+pub(super) fn with_part(name: &str) -> String {
+    format!("test(/(^|::){name}(::|$)/)")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_test_is_in_exactly_one_suite() {
+        let filters: Vec<String> = SUITES.iter().filter_map(Suite::own_filter).collect();
+        let (last, earlier) = filters.split_last().unwrap();
+        assert_eq!(last, "(all())");
+        assert_eq!(SUITES.last().unwrap().filter().unwrap(), format!("(all()) - {}", earlier.join(" - ")));
+        assert!(filters[0].contains("- test(/(^|::)slow(::|$)/) -"), "{}", filters[0]);
+    }
+}
