@@ -1,10 +1,8 @@
-//! Compares validation with recorded responses of real Talos v1.8.0 nodes. The recordings are not part of the repository;
-//! without them, the test is skipped.
+//! Compares validation with recorded responses of real Talos v1.8.0 nodes.
 
-#![allow(clippy::unwrap_used, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(clippy::unwrap_used, reason = "tests")]
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
@@ -12,11 +10,10 @@ use talos::config::MachineConfig;
 use talos::validate::validate;
 use talos::version::TalosVersion;
 
-const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../shared/talos-observed");
+const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../acceptance-tests/sandbox/recordings");
 
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let Ok(entries) = std::fs::read_dir(folder) else { return Vec::new() };
-    let mut files: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
+    let mut files: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     files.sort();
     files
 }
@@ -24,7 +21,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 /// Returns the gRPC codes of the responses to each config, by the first digits of its hash.
 fn responses() -> BTreeMap<String, Vec<String>> {
     let mut responses: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for file in files(Path::new(RECORDINGS)).iter().flat_map(|topic| files(topic)) {
+    for file in files(Path::new(RECORDINGS)).iter().filter(|topic| topic.is_dir()).flat_map(|topic| files(topic)) {
         if file.extension().is_none_or(|extension| extension != "json") {
             continue;
         }
@@ -45,22 +42,15 @@ fn responses() -> BTreeMap<String, Vec<String>> {
 fn accepts_and_rejects_configs_like_real_nodes() {
     let version = TalosVersion::parse("v1.8.0").unwrap();
     let responses = responses();
-    let mut compared = 0;
-    for file in files(&Path::new(RECORDINGS).join("configs")) {
+    let configs = files(&Path::new(RECORDINGS).join("configs"));
+    assert!(!configs.is_empty());
+    for file in configs {
         let name = file.file_stem().unwrap().to_str().unwrap().to_owned();
-        let Some(codes) = responses.get(&name) else { continue };
+        let codes = &responses[&name];
         // Other codes can have other reasons, such as the apply mode.
         let accepted = codes.iter().any(|code| code == "OK");
         let config = MachineConfig::parse(&std::fs::read_to_string(&file).unwrap(), &version);
         let ours = config.is_ok_and(|config| validate(&config, &version).is_empty());
         assert_eq!(ours, accepted, "{name}: {codes:?}");
-        compared += 1;
-    }
-    if compared == 0 {
-        // stderr is not captured, so that `make test` can count skipped tests.
-        let what = "accepts_and_rejects_configs_like_real_nodes";
-        let _ = writeln!(std::io::stderr(), "skipped: {what}: {RECORDINGS} does not exist");
-    } else {
-        println!("compared {compared} configs with the responses of real nodes");
     }
 }

@@ -38,7 +38,7 @@ impl Drop for Owner {
 impl NodeHost {
     /// Creates a host whose nodes record their calls in the ledger.
     ///
-    /// If `TALOS_MACHINERY` names a folder with Talos' own library for the version of a node, the library validates its machine configs.
+    /// If `.build/machinery` has Talos' own library for the version of a node, the library validates its machine configs.
     pub fn new(ledger: Ledger, timing: Timing) -> Self {
         Self { owner: Arc::new(Owner { runtime: Arc::new(Runtime::new(ledger, &timing)) }) }
     }

@@ -41,7 +41,7 @@ impl Runtime {
         Self {
             ledger,
             timing: *timing,
-            libraries: Libraries::from_env(),
+            libraries: Libraries::find(),
             state: SharedState::default(),
             schematics: Schematics::default(),
             tasks: Mutex::default(),

@@ -1,12 +1,12 @@
 //! Talos' own config library, in a child process.
 //!
-//! `acceptance-tests/tools/machinery` builds a program for each of the newest minor versions. `TALOS_MACHINERY` names their folder. Nodes
+//! `acceptance-tests/tools/machinery` builds a program for each of the newest minor versions, into `.build/machinery`. Nodes
 //! with an older Talos use none of them, because the messages differ.
 
 use std::collections::BTreeMap;
 use std::fs::DirEntry;
 use std::io::{BufRead, BufReader, Error, ErrorKind, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -82,8 +82,9 @@ impl Machinery {
 pub(crate) struct Libraries(BTreeMap<u32, Machinery>);
 
 impl Libraries {
-    pub(crate) fn from_env() -> Self {
-        let programs = std::env::var_os("TALOS_MACHINERY").and_then(|folder| std::fs::read_dir(folder).ok());
+    /// Finds the programs that are built. The quickstart has none, because it does not need Go.
+    pub(crate) fn find() -> Self {
+        let programs = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.build/machinery"));
         let programs = programs.into_iter().flatten().flatten();
         let library = |program: DirEntry| {
             let minor = versions::minor(&program.file_name().to_string_lossy());
