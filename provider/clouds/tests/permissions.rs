@@ -87,9 +87,9 @@ fn documented_policy_matches_the_calls() {
     assert!(required.len() > 90, "too few calls were found: {required:?}");
     let missing: Vec<_> = required.difference(&allowed).collect();
     let unused: Vec<_> = allowed.difference(&required).collect();
-    assert!(missing.is_empty(), "templates/guides/aws-permissions.md does not allow {missing:?}: add them, and run `make docs`");
+    assert!(missing.is_empty(), "docs/guides/aws-permissions.md does not allow {missing:?}: add them");
     assert!(
         unused.is_empty(),
-        "templates/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them, and run `make docs`"
+        "docs/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them"
     );
 }

@@ -69,7 +69,7 @@ pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
     unused.retain(|permission| !used.contains(permission) && !NOT_RECORDED.contains(&permission.as_str()));
     assert!(
         denied.is_empty() && unused.is_empty(),
-        "the policy `{heading}` in templates/guides/aws-permissions.md differs from the calls\n\
+        "the policy `{heading}` in docs/guides/aws-permissions.md differs from the calls\n\
          called, but not allowed: {denied:#?}\nallowed, but not called: {unused:#?}"
     );
 }
