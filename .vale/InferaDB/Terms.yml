@@ -19,3 +19,4 @@ swap:
   '\b(?:somebody|nobody) else\b': someone else, no one else
   '\btold apart\b': distinguished
   '\bmade again\b': replaced
+  '\barchitecture\s+documents?\b': the fact or the reason itself
