@@ -1,5 +1,7 @@
 # Versions of all components. `preferred` is used in examples, environments and tests. `supported` is the accepted range. `source` says where
 # the range comes from.
+#
+# Change a version with `cargo xtask set-version`. The comments for Renovate name a chart or image; `prefix=v` means that its tags have no `v`.
 
 talos:
   preferred: v1.14.1
@@ -40,6 +42,7 @@ aws_cloud_controller_manager:
 
 flux:
   # Since v2.9.3, `spec.images` is merged by field like in kustomize (changelog of kustomize-controller 1.9.4).
+  # renovate: datasource=github-releases depName=fluxcd/flux2 prefix=v
   preferred: v2.9.5
   supported: { from: v2.9, to: v2.9 }
   kubernetes: { from: "1.34", to: "1.36" }
@@ -47,6 +50,7 @@ flux:
 
 # Its image contains the manifests of Flux, so it must support the version above.
 flux_operator:
+  # renovate: datasource=docker depName=ghcr.io/controlplaneio-fluxcd/charts/flux-operator prefix=v
   preferred: v0.59.0
   supported: { from: v0.53, to: v0.59 }
   flux: { from: v2.2, to: v2.9 }
@@ -68,6 +72,7 @@ helm:
   source: fluxcd/helm-controller v1.6.4, go.mod (helm.sh/helm/v4 v4.2.4)
 
 cilium:
+  # renovate: datasource=docker depName=quay.io/cilium/charts/cilium prefix=v
   preferred: v1.20.5
   supported: { from: v1.20, to: v1.20 }
   kubernetes: { from: "1.33", to: "1.36" }
@@ -77,6 +82,7 @@ cilium:
   chart_source: cilium/cilium v1.20.5, install/kubernetes/cilium/Chart.yaml and values.schema.json
 
 cert_manager:
+  # renovate: datasource=docker depName=quay.io/jetstack/charts/cert-manager
   preferred: v1.21.3
   supported: { from: v1.21, to: v1.21 }
   kubernetes: { from: "1.33", to: "1.36" }
@@ -86,6 +92,7 @@ cert_manager:
 
 # It selects the versions of Envoy, the rate limit service and the Gateway API (v1.6.1).
 envoy_gateway:
+  # renovate: datasource=docker depName=docker.io/envoyproxy/gateway-helm
   preferred: v1.9.1
   supported: { from: v1.9, to: v1.9 }
   kubernetes: { from: "1.33", to: "1.36" }
@@ -95,6 +102,7 @@ envoy_gateway:
 
 # Stores the counters of rate limits.
 valkey:
+  # renovate: datasource=docker depName=docker.io/valkey/valkey
   preferred: 9.0.1
   source: valkey-io/valkey-helm, appVersion of chart 0.9.0; the user ID is from Dockerfile.template of valkey-io/valkey-container
 
@@ -103,6 +111,7 @@ kyverno:
   source: kyverno/kyverno v1.19.1; acceptance-tests/tools/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
 
 kyverno_chart:
+  # renovate: datasource=docker depName=ghcr.io/kyverno/charts/kyverno
   preferred: 3.9.1
   chart: oci://ghcr.io/kyverno/charts/kyverno
   source: kyverno/kyverno v1.19.1, charts/kyverno/Chart.yaml and .github/workflows/helm-release.yaml
@@ -114,11 +123,13 @@ cosign:
 
 # The version of the Helm chart.
 trivy_operator:
+  # renovate: datasource=docker depName=ghcr.io/aquasecurity/helm-charts/trivy-operator
   preferred: 0.34.0
   chart: oci://ghcr.io/aquasecurity/helm-charts/trivy-operator
   source: aquasecurity/trivy-operator v0.32.0, deploy/helm (July 2026)
 
 flagger:
+  # renovate: datasource=docker depName=ghcr.io/fluxcd/charts/flagger
   preferred: 1.44.0
   kubernetes: { from: "1.19" }
   chart: oci://ghcr.io/fluxcd/charts/flagger
@@ -126,83 +137,99 @@ flagger:
 
 # The next five versions are those of Helm charts.
 external_secrets:
+  # renovate: datasource=helm depName=external-secrets registryUrl=https://charts.external-secrets.io
   preferred: 2.9.0
   kubernetes: { from: "1.36", to: "1.36" }
   chart: https://charts.external-secrets.io
   source: external-secrets/external-secrets, tag helm-chart-2.9.0; docs/introduction/stability-support.md (August 2026)
 
 kube_prometheus_stack:
+  # renovate: datasource=docker depName=ghcr.io/prometheus-community/charts/kube-prometheus-stack
   preferred: 88.5.3
   kubernetes: { from: "1.25" }
   chart: oci://ghcr.io/prometheus-community/charts/kube-prometheus-stack
   source: prometheus-community/helm-charts, tag kube-prometheus-stack-88.5.3 with operator v0.93.1; kubeVersion in Chart.yaml (August 2026)
 
 local_path_provisioner:
+  # renovate: datasource=docker depName=ghcr.io/rancher/local-path-provisioner/charts/local-path-provisioner
   preferred: 0.0.37
   chart: oci://ghcr.io/rancher/local-path-provisioner/charts/local-path-provisioner
   source: rancher/local-path-provisioner v0.0.37, deploy/chart; .github/workflows/helm-release.yml names the registry (August 2026)
 
 metrics_server:
+  # renovate: datasource=helm depName=metrics-server registryUrl=https://kubernetes-sigs.github.io/metrics-server/
   preferred: 3.13.1
   kubernetes: { from: "1.31" }
   chart: https://kubernetes-sigs.github.io/metrics-server/
   source: kubernetes-sigs/metrics-server, tag metrics-server-helm-chart-3.13.1 with v0.8.1; README.md, "Compatibility Matrix" (June 2026)
 
 tailscale_operator:
+  # renovate: datasource=helm depName=tailscale-operator registryUrl=https://pkgs.tailscale.com/helmcharts
   preferred: 1.102.3
   chart: https://pkgs.tailscale.com/helmcharts
   source: tailscale/tailscale v1.102.3, cmd/k8s-operator/deploy/chart (August 2026)
 
 # The helper pods of local-path-provisioner, whose chart says `latest`.
 busybox:
+  # renovate: datasource=docker depName=docker.io/library/busybox
   preferred: 1.37.0
   source: kubernetes/kubernetes v1.36, test/images/busybox/BASEIMAGE
 
 kubelet_serving_cert_approver:
+  # renovate: datasource=docker depName=ghcr.io/alex1989hu/kubelet-serving-cert-approver
   preferred: 0.11.0
   source: alex1989hu/kubelet-serving-cert-approver v0.11.0, deploy (the image of its manifests)
 
 talos_backup:
+  # renovate: datasource=docker depName=ghcr.io/siderolabs/talos-backup
   preferred: v0.1.0-beta.3
   source: siderolabs/talos-backup, the latest release (February 2025)
 
 # The controllers of clusters on AWS. The first three versions are those of Helm charts.
 ebs_csi_driver:
+  # renovate: datasource=docker depName=registry.k8s.io/provider-aws/charts/aws-ebs-csi-driver
   preferred: 2.64.0
   chart: oci://registry.k8s.io/provider-aws/charts/aws-ebs-csi-driver
   source: kubernetes-sigs/aws-ebs-csi-driver, tag helm-chart-aws-ebs-csi-driver-2.64.0 with driver v1.64.0 (August 2026)
 
 node_termination_handler:
+  # renovate: datasource=docker depName=public.ecr.aws/aws-ec2/helm/aws-node-termination-handler
   preferred: 0.27.6
   chart: oci://public.ecr.aws/aws-ec2/helm/aws-node-termination-handler
   source: aws/aws-node-termination-handler v1.25.6, config/helm (April 2026). Its README lists tests up to Kubernetes 1.32
 
 cluster_autoscaler_chart:
+  # renovate: datasource=helm depName=cluster-autoscaler registryUrl=https://kubernetes.github.io/autoscaler
   preferred: 9.59.0
   chart: https://kubernetes.github.io/autoscaler
   source: kubernetes/autoscaler, tag cluster-autoscaler-chart-9.59.0 (July 2026)
 
 cluster_autoscaler:
+  # renovate: datasource=docker depName=registry.k8s.io/autoscaling/cluster-autoscaler
   preferred: v1.36.1
   kubernetes: { from: "1.36", to: "1.36" }
   source: kubernetes/autoscaler, tag cluster-autoscaler-1.36.1; cluster-autoscaler/README.md, "Releases" (July 2026)
 
 pod_identity_webhook:
+  # renovate: datasource=docker depName=public.ecr.aws/eks/amazon-eks-pod-identity-webhook
   preferred: v0.6.17
   source: aws/amazon-eks-pod-identity-webhook v0.6.17; .github/workflows/build.yaml names the image (May 2026)
 
 # Odd patch versions need a CPU with AVX.
 foundationdb:
+  # renovate: datasource=docker depName=docker.io/foundationdb/fdb-kubernetes-monitor
   preferred: 7.3.79
   source: apple/foundationdb 7.3.79; packaging/docker/Dockerfile builds the image fdb-kubernetes-monitor
 
 fdb_operator:
+  # renovate: datasource=github-tags depName=FoundationDB/fdb-kubernetes-operator
   preferred: v2.33.0
   chart: https://github.com/FoundationDB/fdb-kubernetes-operator
   source: FoundationDB/fdb-kubernetes-operator v2.33.0, charts/fdb-operator with the chart version 0.3.0 (July 2026)
 
 # Refreshes the credentials of FoundationDB backups.
 aws_cli:
+  # renovate: datasource=docker depName=public.ecr.aws/aws-cli/aws-cli
   preferred: 2.36.7
   source: aws/aws-cli 2.36.7; docker/Dockerfile adds jq to the image (July 2026)
 

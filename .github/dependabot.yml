@@ -1,4 +1,4 @@
-# Weekly pull requests with new versions of dependencies.
+# Weekly pull requests with new versions of dependencies. renovate.json covers the charts and images in flux/.
 version: 2
 updates:
   - package-ecosystem: cargo
@@ -11,6 +11,14 @@ updates:
     schedule: { interval: weekly }
     groups:
       tools: { update-types: [minor, patch] }
+    ignore: # these contain charts, and follow Renovate's updates of versions.yaml
+      - dependency-name: github.com/cert-manager/cert-manager
+      - dependency-name: github.com/cilium/cilium
+      - dependency-name: github.com/envoyproxy/gateway
+      - dependency-name: github.com/fluxcd/flagger
+      - dependency-name: github.com/kyverno/kyverno
+      - dependency-name: github.com/rancher/local-path-provisioner
+      - dependency-name: tailscale.com
   - package-ecosystem: pip
     directory: /acceptance-tests/sandbox/moto
     schedule: { interval: weekly }

@@ -31,7 +31,7 @@ fi
 
 registry=inferadb-dev-registry
 port=${DEV_REGISTRY_PORT:-5050}
-version=$(scripts/preferred-version.sh registry)
+registry_version=3.1.2
 # The provider assigns the lower half of the network to nodes. Docker assigns addresses from the start of the upper half, so one near
 # its end stays free.
 instance=flux/clusters/dev-local/flux-system/flux-instance.yaml
@@ -41,11 +41,11 @@ if ! python3 -c 'import ipaddress, sys; sys.exit(ipaddress.ip_address(sys.argv[1
   echo "The registry's address $address is outside the cluster's network $subnet. Set \`url\` in $instance to an address near the end of $subnet." >&2
   exit 1
 fi
-settings=$address,$port,$version
+settings=$address,$port,$registry_version
 if [ -z "$(docker ps --quiet --filter "name=^$registry\$" --filter "label=inferadb.com/dev-registry=$settings")" ]; then
   docker rm --force --volumes "$registry" >/dev/null 2>&1 || true
   docker run --detach --name "$registry" --label "inferadb.com/dev-registry=$settings" --restart unless-stopped --network "$network" \
-    --ip "$address" --publish "127.0.0.1:$port:5000" "registry:$version" >/dev/null
+    --ip "$address" --publish "127.0.0.1:$port:5000" "registry:$registry_version" >/dev/null
 fi
 
 artifact=$(mktemp -d)

@@ -27,7 +27,7 @@ if [ -z "$provider" ]; then
   provider=${CARGO_TARGET_DIR:-target}/debug/terraform-provider-inferadb
 fi
 
-version=$(scripts/version.sh)
+version=$(sed -n '/^version = "/ { s/^[^"]*"\(.*\)"$/\1/p; q; }' Cargo.toml)
 platform=$(scripts/platform.sh)
 
 mkdir -p "$mirror"

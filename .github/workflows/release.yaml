@@ -24,7 +24,7 @@ jobs:
           persist-credentials: false
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install --yes musl-tools
-      - run: scripts/release.sh build
+      - run: cargo xtask release build --target "$RUST_TARGET"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: programs-${{ matrix.target }}
@@ -57,10 +57,10 @@ jobs:
       - run: gpg --batch --import <<<"$GPG_PRIVATE_KEY"
         env:
           GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
-      - run: scripts/release.sh package
+      - run: cargo xtask release package --tag "$TAG" --key "$GPG_FINGERPRINT" ${PREVIOUS:+--previous "$PREVIOUS"}
         env:
           GPG_FINGERPRINT: ${{ vars.GPG_FINGERPRINT }}
           PREVIOUS: ${{ hashFiles('.build/previous.yaml') && '.build/previous.yaml' || '' }}
-      - run: scripts/release.sh publish
+      - run: cargo xtask release publish --tag "$TAG"
         env:
           GH_TOKEN: ${{ secrets.RELEASE_TOKEN }}

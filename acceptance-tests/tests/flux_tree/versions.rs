@@ -87,7 +87,10 @@ fn reports_incompatible_versions() {
     let compatible = of_cluster("prod-nyc1");
     let cases = [
         (Versions { talos: "v1.7.6".to_owned(), ..compatible.clone() }, "Talos v1.7.6 is not supported by versions.yaml"),
-        (Versions { talos: "v1.11.0".to_owned(), ..compatible.clone() }, "Kubernetes 1.36.8 is not supported by Talos"),
+        (
+            Versions { talos: "v1.11.0".to_owned(), kubernetes: "1.36.8".to_owned(), ..compatible.clone() },
+            "Kubernetes 1.36.8 is not supported by Talos",
+        ),
         (Versions { kubernetes: "1.33.9".to_owned(), ..compatible.clone() }, "Kubernetes 1.33.9 is not supported by Flux"),
         (Versions { kubernetes: "1.32.0".to_owned(), ..compatible.clone() }, "Kubernetes 1.32.0 is not supported by Cilium"),
         (

@@ -38,6 +38,7 @@ fn steps_run_existing_make_targets_and_scripts() {
         assert!(!command.contains(['\n', ';']) && !command.contains("${{"), "{file}: move this into a script: {command}");
         match command.split(' ').collect::<Vec<_>>().as_slice() {
             ["make", target, ..] => assert!(makefile.contains(&format!("\n{target}:")), "{file}: {command}"),
+            ["cargo", "xtask", ..] => {}
             _ if PREPARATIONS.iter().any(|start| command.starts_with(start)) => {}
             [script, ..] => assert!(read(script).starts_with("#!"), "{file}: {command}"),
             [] => panic!("{file}: empty step"),

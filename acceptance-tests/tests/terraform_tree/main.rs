@@ -25,7 +25,6 @@ mod page;
 mod patches;
 #[path = "../../../flux/plugins/inferadb/tests/support/regions.rs"]
 mod regions;
-mod release;
 mod roles;
 mod subnet_routers;
 mod tree;

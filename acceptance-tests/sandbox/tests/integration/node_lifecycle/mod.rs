@@ -32,7 +32,7 @@ machine:
 cluster:
     clusterName: life
     controlPlane:
-        endpoint: https://127.60.0.10:6443
+        endpoint: https://127.160.0.10:6443
     ca:
         crt: KUBERNETES
         key: REDACTED

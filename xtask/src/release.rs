@@ -1,0 +1,37 @@
+//! `cargo xtask release`: the steps of a release (docs/releasing.md).
+
+mod archive;
+mod build;
+mod catalog;
+mod names;
+mod package;
+mod platform;
+mod publish;
+mod signature;
+
+use anyhow::Result;
+use xshell::Shell;
+
+#[derive(clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    step: Step,
+}
+
+#[derive(clap::Subcommand)]
+enum Step {
+    /// Compile both programs for this machine
+    Build(build::Args),
+    /// Create archives, checksums and manifests. The same programs always give the same bytes
+    Package(package::Args),
+    /// Create the GitHub releases. Needs `gh` and a token that can write to both repositories
+    Publish(publish::Args),
+}
+
+pub(crate) fn run(shell: &Shell, Args { step }: Args) -> Result<()> {
+    match step {
+        Step::Build(args) => build::run(shell, &args),
+        Step::Package(args) => package::run(shell, &args),
+        Step::Publish(args) => publish::run(shell, &args),
+    }
+}

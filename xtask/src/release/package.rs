@@ -1,0 +1,157 @@
+//! Packages the provider for the Terraform and OpenTofu registries (developer.hashicorp.com/terraform/registry/providers/publishing), and
+//! the plugin for `flux plugin install`.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use sha2::{Digest as _, Sha256};
+use xshell::Shell;
+
+use super::archive::{self, Entry};
+use super::catalog::{self, Download, Release};
+use super::names::{self, PLUGIN, PROGRAMS_FOLDER, PROVIDER, RELEASE_FOLDER, REPOSITORY, TAG, VERSION};
+use super::platform::Platform;
+use super::signature;
+
+const REGISTRY_MANIFEST: &str = "{\"version\": 1, \"metadata\": {\"protocol_versions\": [\"5.0\"]}}\n";
+
+#[derive(clap::Args)]
+pub(super) struct Args {
+    /// The tag of the release. It must match the version in Cargo.toml
+    #[arg(long, default_value = TAG)]
+    tag: String,
+    /// Has a folder for each platform, such as `linux_amd64`, with both programs. For Windows, only `flux-inferadb.exe` is packaged
+    #[arg(long, value_name = "FOLDER", default_value = PROGRAMS_FOLDER)]
+    programs: PathBuf,
+    /// Where the release goes. Its folders `provider` and `plugin` are replaced
+    #[arg(long, value_name = "FOLDER", default_value = RELEASE_FOLDER)]
+    release: PathBuf,
+    /// The GnuPG key that signs the provider's checksums. The registries refuse a release without a signature
+    #[arg(long, value_name = "FINGERPRINT")]
+    key: Option<String>,
+    /// The plugin's manifest from the previous release. The new manifest includes its versions
+    #[arg(long, value_name = "FILE")]
+    previous: Option<PathBuf>,
+    /// The repository that the plugin is downloaded from
+    #[arg(long, value_name = "URL", default_value_t = format!("https://github.com/{REPOSITORY}"))]
+    repository: String,
+    /// From 0 (none) to 9 (smallest)
+    #[arg(long, value_name = "LEVEL", default_value_t = 9, value_parser = clap::value_parser!(u32).range(..=9))]
+    compression: u32,
+}
+
+/// The content of files by name.
+type Files = BTreeMap<String, Vec<u8>>;
+
+pub(super) fn run(shell: &Shell, args: &Args) -> Result<()> {
+    names::check_tag(&args.tag)?;
+    ensure!(
+        args.repository.starts_with("https://") && !args.repository.ends_with('/'),
+        "`--repository` is `{}`. Use an https:// URL without a slash at the end.",
+        args.repository
+    );
+    if let Some(key) = &args.key {
+        signature::check_key(shell, key)?;
+    }
+    let earlier = match &args.previous {
+        Some(file) => catalog::earlier_releases(&shell.read_binary_file(file)?)
+            .with_context(|| format!("Cannot use {}. Pass inferadb.yaml of the previous release.", file.display()))?,
+        None => Vec::new(),
+    };
+    let platforms = platforms(shell, &args.programs)?;
+    let license = shell.read_binary_file("LICENSE")?;
+    let license = Entry { name: "LICENSE", mode: 0o644, content: &license };
+
+    // Nothing is written until both are complete.
+    let provider = provider(shell, args, &platforms, license)?;
+    let plugin = plugin(shell, args, &platforms, license, earlier)?;
+    for (folder, files) in [("provider", provider), ("plugin", plugin)] {
+        let folder = args.release.join(folder);
+        shell.remove_path(&folder)?;
+        for (name, content) in files {
+            shell.write_file(folder.join(&name), content)?;
+            println!("{}", folder.join(name).display());
+        }
+    }
+    if args.key.is_none() {
+        eprintln!("warning: The checksums are not signed, so the registries refuse this release. Pass `--key` to sign them.");
+    }
+    Ok(())
+}
+
+fn platforms(shell: &Shell, programs: &Path) -> Result<Vec<Platform>> {
+    let folders = if shell.path_exists(programs) { shell.read_dir(programs)? } else { Vec::new() };
+    ensure!(!folders.is_empty(), "{} has no programs. Run `cargo xtask release build`.", programs.display());
+    let platform = |folder: &PathBuf| {
+        folder.file_name().and_then(|name| Platform::parse(name.to_str()?)).with_context(|| {
+            format!(
+                "{} is not a platform. Use darwin, linux or windows, and amd64 or arm64, such as `linux_amd64`.",
+                folder.display()
+            )
+        })
+    };
+    folders.iter().map(platform).collect()
+}
+
+fn read_program(shell: &Shell, programs: &Path, platform: Platform, name: &str) -> Result<Vec<u8>> {
+    let path = programs.join(platform.to_string()).join(name);
+    ensure!(shell.path_exists(&path), "{} does not exist. Run `cargo xtask release build` on {platform}.", path.display());
+    let program = shell.read_binary_file(&path)?;
+    match Platform::of_program(&program) {
+        Some(actual) if actual == platform => Ok(program),
+        Some(actual) => bail!("{} is a program for {actual}. Move it to the folder of that platform.", path.display()),
+        None => bail!("{} is not a program for a known platform. Build it again.", path.display()),
+    }
+}
+
+fn provider(shell: &Shell, args: &Args, platforms: &[Platform], license: Entry<'_>) -> Result<Files> {
+    let mut files = Files::new();
+    for &platform in platforms.iter().filter(|platform| !platform.is_windows()) {
+        let program = read_program(shell, &args.programs, platform, PROVIDER)?;
+        let entries = [license, Entry { name: &format!("{PROVIDER}_{TAG}"), mode: 0o755, content: &program }];
+        files.insert(format!("{PROVIDER}_{VERSION}_{platform}.zip"), archive::zip(&entries, args.compression)?);
+    }
+    files.insert(format!("{PROVIDER}_{VERSION}_manifest.json"), REGISTRY_MANIFEST.into());
+    let (name, checksums) = (names::provider_checksums(), checksums(&files));
+    if let Some(key) = &args.key {
+        files.insert(format!("{name}.sig"), signature::sign(shell, key, &checksums)?);
+    }
+    files.insert(name, checksums);
+    Ok(files)
+}
+
+fn plugin(shell: &Shell, args: &Args, platforms: &[Platform], license: Entry<'_>, earlier: Vec<Release>) -> Result<Files> {
+    let mut files = Files::new();
+    let mut downloads = Vec::new();
+    for &platform in platforms {
+        let name = if platform.is_windows() { format!("{PLUGIN}.exe") } else { PLUGIN.to_owned() };
+        let program = read_program(shell, &args.programs, platform, &name)?;
+        let entries = [license, Entry { name: &name, mode: 0o755, content: &program }];
+        let (extension, content) = if platform.is_windows() {
+            ("zip", archive::zip(&entries, args.compression)?)
+        } else {
+            ("tar.gz", archive::tar_gz(&entries, args.compression)?)
+        };
+        let file = format!("{PLUGIN}_{VERSION}_{platform}.{extension}");
+        downloads.push(Download {
+            os: platform.os.to_owned(),
+            arch: platform.arch.to_owned(),
+            url: format!("{}/releases/download/{TAG}/{file}", args.repository),
+            checksum: format!("sha256:{}", sha256(&content)),
+        });
+        files.insert(file, content);
+    }
+    files.insert(format!("{PLUGIN}_{VERSION}_checksums.txt"), checksums(&files));
+    files.insert("inferadb.yaml".to_owned(), catalog::manifest(&args.repository, downloads, earlier)?.into());
+    Ok(files)
+}
+
+/// Returns the output of `sha256sum` for the files.
+fn checksums(files: &Files) -> Vec<u8> {
+    files.iter().map(|(name, content)| format!("{}  {name}\n", sha256(content))).collect::<String>().into()
+}
+
+fn sha256(content: &[u8]) -> String {
+    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+}

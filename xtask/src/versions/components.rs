@@ -1,0 +1,194 @@
+//! Where the version of each component of `versions.yaml` is written.
+//!
+//! Tests are not listed: they name versions for their own reasons, such as an upgrade from one to another. Generated files and Go modules
+//! are in `steps`, because other programs write them.
+
+use super::place::Place::{self, Image, Key, Text};
+
+pub(super) struct Component {
+    /// The key in `versions.yaml`.
+    pub(super) name: &'static str,
+    /// The places besides `versions.yaml`. Each must exist.
+    pub(super) places: &'static [Place<'static>],
+    /// What is left to do by hand. `{version}` is the new version without `v`, and `{minor}` its minor number.
+    pub(super) steps: &'static [&'static str],
+}
+
+/// It has no preferred version, but one for each minor version of Kubernetes.
+pub(super) const CLOUD_CONTROLLER_MANAGER: &str = "aws_cloud_controller_manager";
+
+const SOURCE_TAG: &str = "spec/ref/tag";
+const CHART_VERSION: &str = "spec/chart/spec/version";
+const IMAGE_TAG: &str = "spec/values/image/tag";
+const WORKFLOWS: &str = ".github/**/*.yaml";
+const FDB_OPERATOR_RELEASE: &str = "flux/infrastructure/**/foundationdb-operator/helmrelease.yaml";
+const GENERATE: &str = "Run `make docs` to update the generated files.";
+const PLUGIN_TESTS: &str = "Update the version that the tests in flux/plugins/inferadb/tests expect in messages.";
+
+/// The step that updates a Go module in a folder of `acceptance-tests/tools`.
+macro_rules! go_get {
+    ($folder:literal, $module:literal) => {
+        concat!("Run `go -C acceptance-tests/tools/", $folder, " get ", $module, "@v{version}`.")
+    };
+}
+
+/// The places of an attribute of `inferadb_cluster`, and of the same setting in `talconfig.yaml` and in a table.
+macro_rules! cluster_setting {
+    ($attribute:literal, $talconfig:literal) => {
+        &[
+            Text("README.md", concat!(r"^ *", $attribute, r#" += "{version}""#)),
+            Text("examples/**/*.tf", concat!(r"^ *", $attribute, r#" += "{version}""#)),
+            Text("terraform/environments/*/terraform.tfvars", concat!("^", $attribute, r#" += "{version}""#)),
+            Text(
+                "terraform/modules/*/variables.tf",
+                concat!("^variable \"", $attribute, r#"" \{\n(?: .*\n|\n)*?  default += "{version}""#),
+            ),
+            Text("docs/environment-parity.md", concat!(r"`var\.", $attribute, r"` \| {version} \| {version} \| {version} \|")),
+            Key("talos/talconfig.yaml", $talconfig),
+        ]
+    };
+}
+
+const fn component(name: &'static str, places: &'static [Place<'static>], steps: &'static [&'static str]) -> Component {
+    Component { name, places, steps }
+}
+
+pub(super) fn find(name: &str) -> Option<&'static Component> {
+    COMPONENTS.iter().find(|component| component.name == name)
+}
+
+pub(super) const COMPONENTS: &[Component] = &[
+    component(
+        "talos",
+        cluster_setting!("talos_version", "talosVersion"),
+        &[
+            "Run `go -C acceptance-tests/tools/machinery get -modfile=v1.{minor}.mod github.com/siderolabs/talos/pkg/machinery@v{version}`.",
+            "Add v{version} to `talos_versions` and `NEWEST_PATCHES` in acceptance-tests/sandbox/src, so that the sandbox has its image.",
+            GENERATE,
+        ],
+    ),
+    component("kubernetes", cluster_setting!("kubernetes_version", "kubernetesVersion"), &[GENERATE]),
+    component(CLOUD_CONTROLLER_MANAGER, &[Text("provider/**/integration/controller.rs", r#"^ *\({minor}, "{version}"\),"#)], &[]),
+    component(
+        "flux",
+        &[Key("flux/clusters/*/flux-system/flux-instance.yaml", "spec/distribution/version")],
+        &[
+            "Check that flux_operator includes this version, and set kustomize and helm to the versions in its controllers.",
+            "Update the controllers in acceptance-tests/tools/flux-live and acceptance-tests/tools/flux-oracle with `go get`.",
+        ],
+    ),
+    component("flux_operator", &[Key("flux/infrastructure/base/sources/flux-operator.yaml", SOURCE_TAG)], &[]),
+    component(
+        "kustomize",
+        &[Text("flux/plugins/inferadb/src/**/kustomize.rs", r#"const VERSION: &str = "{version}""#)],
+        &[go_get!("kustomize", "sigs.k8s.io/kustomize/kustomize/v5"), PLUGIN_TESTS],
+    ),
+    component(
+        "helm",
+        &[Text("flux/plugins/inferadb/src/helm/template.rs", r#"const VERSION: &str = "{version}""#)],
+        &[go_get!("helm", "helm.sh/helm/v4"), PLUGIN_TESTS],
+    ),
+    component(
+        "cilium",
+        &[Key("flux/infrastructure/base/sources/cilium.yaml", SOURCE_TAG)],
+        &[go_get!("charts", "github.com/cilium/cilium"), go_get!("network-oracle", "github.com/cilium/cilium"), GENERATE],
+    ),
+    component(
+        "cert_manager",
+        &[Key("flux/infrastructure/base/sources/cert-manager.yaml", SOURCE_TAG)],
+        &[go_get!("charts", "github.com/cert-manager/cert-manager")],
+    ),
+    component(
+        "envoy_gateway",
+        &[Key("flux/infrastructure/base/sources/envoy-gateway.yaml", SOURCE_TAG)],
+        &[go_get!("charts", "github.com/envoyproxy/gateway")],
+    ),
+    component("valkey", &[Image("docker.io/valkey/valkey")], &[]),
+    component(
+        "kyverno",
+        &[],
+        &[
+            go_get!("charts", "github.com/kyverno/kyverno"),
+            go_get!("kyverno", "github.com/kyverno/kyverno"),
+            "Set kyverno_chart and cosign to the versions of this release.",
+        ],
+    ),
+    component(
+        "kyverno_chart",
+        &[Key("flux/infrastructure/base/sources/kyverno.yaml", SOURCE_TAG)],
+        &["Set kyverno to the `appVersion` of the chart."],
+    ),
+    component(
+        "cosign",
+        &[Text(WORKFLOWS, "^ *cosign-release: {version}")],
+        &[go_get!("kyverno", "github.com/sigstore/cosign/v3")],
+    ),
+    component(
+        "trivy_operator",
+        &[Key("flux/infrastructure/**/trivy-operator/source.yaml", SOURCE_TAG)],
+        &["Set trivy to the version in the values of the chart."],
+    ),
+    component(
+        "flagger",
+        &[Key("flux/infrastructure/**/flagger/source.yaml", SOURCE_TAG)],
+        &[go_get!("charts", "github.com/fluxcd/flagger")],
+    ),
+    component("external_secrets", &[Key("flux/infrastructure/**/external-secrets/helmrelease.yaml", CHART_VERSION)], &[]),
+    component("kube_prometheus_stack", &[Key("flux/infrastructure/base/sources/kube-prometheus-stack.yaml", SOURCE_TAG)], &[]),
+    component(
+        "local_path_provisioner",
+        &[Key("flux/infrastructure/**/local-path-provisioner/source.yaml", SOURCE_TAG)],
+        &[go_get!("charts", "github.com/rancher/local-path-provisioner")],
+    ),
+    component("metrics_server", &[Key("flux/infrastructure/**/metrics-server/helmrelease.yaml", CHART_VERSION)], &[]),
+    component(
+        "tailscale_operator",
+        &[
+            Key("flux/infrastructure/**/tailscale-operator/helmrelease.yaml", CHART_VERSION),
+            Image("docker.io/tailscale/tailscale"),
+        ],
+        &[go_get!("charts", "tailscale.com")],
+    ),
+    component(
+        "busybox",
+        &[Key("flux/infrastructure/**/local-path-provisioner/helmrelease.yaml", "spec/values/helperImage/tag")],
+        &[],
+    ),
+    component("kubelet_serving_cert_approver", &[Image("ghcr.io/alex1989hu/kubelet-serving-cert-approver")], &[]),
+    component("talos_backup", &[Image("ghcr.io/siderolabs/talos-backup")], &[]),
+    component("ebs_csi_driver", &[Key("flux/infrastructure/**/ebs-csi-driver/source.yaml", SOURCE_TAG)], &[]),
+    component("node_termination_handler", &[Key("flux/infrastructure/**/node-termination-handler/source.yaml", SOURCE_TAG)], &[]),
+    component(
+        "cluster_autoscaler_chart",
+        &[Key("flux/infrastructure/**/cluster-autoscaler/helmrelease.yaml", CHART_VERSION)],
+        &[],
+    ),
+    component("cluster_autoscaler", &[Key("flux/infrastructure/**/cluster-autoscaler/helmrelease.yaml", IMAGE_TAG)], &[]),
+    component("pod_identity_webhook", &[Image("public.ecr.aws/eks/amazon-eks-pod-identity-webhook")], &[]),
+    component(
+        "foundationdb",
+        &[
+            Image("docker.io/foundationdb/fdb-kubernetes-monitor"),
+            Key("flux/database/base/cluster.yaml", "spec/version"),
+            Key("flux/database/aws/backup.yaml", "spec/version"),
+            Key(FDB_OPERATOR_RELEASE, "spec/values/initContainers/*/image/tag"),
+        ],
+        &["Before you merge, follow docs/runbooks/fdb-upgrade.md."],
+    ),
+    component(
+        "fdb_operator",
+        &[Key("flux/infrastructure/base/sources/fdb-operator.yaml", SOURCE_TAG), Key(FDB_OPERATOR_RELEASE, IMAGE_TAG)],
+        &[],
+    ),
+    component("aws_cli", &[Image("public.ecr.aws/aws-cli/aws-cli")], &[]),
+    component("registry", &[Text("scripts/dev-flux.sh", "^registry_version={version}")], &[]),
+    component("trivy", &[Text(WORKFLOWS, r"uses: aquasecurity/setup-trivy@.*\n *with:\n *version: {version}")], &[]),
+    component("terraform", &[Text(WORKFLOWS, "^ *terraform_version: {version}")], &[]),
+    component("opentofu", &[], &[go_get!("tofu", "github.com/opentofu/opentofu")]),
+    component("kwok", &[], &[go_get!("flux-live", "sigs.k8s.io/kwok")]),
+    component(
+        "moto",
+        &[Text("acceptance-tests/sandbox/moto/requirements.in", r"^moto\[.*\]=={version}")],
+        &["Generate acceptance-tests/sandbox/moto/requirements.txt again, with the command in requirements.in."],
+    ),
+];

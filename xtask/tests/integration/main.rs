@@ -1,0 +1,11 @@
+//! The tasks, as programs, and rules for all files of the repository.
+#![allow(clippy::panic, clippy::unwrap_used, reason = "tests")]
+
+mod checkout;
+mod links;
+mod pins;
+mod release;
+mod renovate;
+mod self_contained;
+mod set_version;
+mod task;

@@ -1,0 +1,6 @@
+//! `cargo xtask release`.
+
+mod fixture;
+mod install;
+mod package;
+mod publish;
