@@ -34,7 +34,8 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
 /// Fails if a page of the built provider is out of date, or if an example is invalid.
 pub(crate) fn check(sh: &Shell) -> Result<()> {
     let (generated, committed) = (generate(sh)?, read_pages(sh, Path::new("docs"))?);
-    let mut stale: Vec<_> = generated.keys().chain(committed.keys()).filter(|path| generated.get(*path) != committed.get(*path)).collect();
+    let mut stale: Vec<_> =
+        generated.keys().chain(committed.keys()).filter(|path| generated.get(*path) != committed.get(*path)).collect();
     stale.sort();
     stale.dedup();
     ensure!(stale.is_empty(), "these pages in docs/ are out of date: {stale:?}. Run `make docs`.");
@@ -54,7 +55,8 @@ fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
     let provider = sh.create_dir(format!("{SCRATCH}/provider"))?;
     symlink(built(sh, "terraform-provider-inferadb"), provider.join("terraform-provider-inferadb"))?;
     // tfplugindocs only finds providers in the namespace `hashicorp`, so override that name too.
-    let overrides = ["hashicorp", "inferadb"].map(|namespace| format!("\"{namespace}/inferadb\" = \"{}\"\n", provider.display())).concat();
+    let overrides =
+        ["hashicorp", "inferadb"].map(|namespace| format!("\"{namespace}/inferadb\" = \"{}\"\n", provider.display())).concat();
     let settings = format!("disable_checkpoint = true\nprovider_installation {{\ndev_overrides {{\n{overrides}}}\n}}\n");
     sh.write_file(format!("{SCRATCH}/cli.tfrc"), settings)?;
     sh.write_file(format!("{SCRATCH}/configuration/main.tf"), "provider \"inferadb\" {}\n")?;

@@ -6,13 +6,15 @@ mod docs;
 mod flux;
 mod format;
 mod preflight;
+mod release;
 mod test;
 mod tools;
+mod versions;
 mod workspace;
 
-use std::path::Path;
 use std::process::ExitCode;
 
+use anyhow::Context as _;
 use clap::Parser;
 use xshell::Shell;
 
@@ -34,11 +36,17 @@ enum Task {
     Flux,
     /// Check that this machine has the programs and the memory to compile the provider
     Preflight(preflight::Args),
+    /// Change the version of a component in versions.yaml and wherever it is used
+    SetVersion(versions::Args),
+    /// Build, package and publish the provider and the Flux plugin
+    Release(release::Args),
 }
 
 fn run(task: Task) -> anyhow::Result<()> {
     let sh = Shell::new()?;
-    sh.change_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").canonicalize()?);
+    let current = sh.current_dir();
+    let root = current.ancestors().find(|folder| folder.join("versions.yaml").is_file());
+    sh.change_dir(root.context("no parent folder has versions.yaml. Run the command inside the repository.")?);
     match task {
         Task::Check => test::check(&sh),
         Task::Test(args) => test::run(&sh, &args),
@@ -47,6 +55,8 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Docs => docs::run(&sh),
         Task::Flux => flux::run(&sh),
         Task::Preflight(args) => preflight::run(&sh, &args),
+        Task::SetVersion(args) => versions::run(&sh, args),
+        Task::Release(args) => release::run(&sh, args),
     }
 }
 

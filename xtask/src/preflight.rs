@@ -53,7 +53,10 @@ fn judge(total: u64, available: u64) -> Result<Option<String>> {
     let gigabytes = |bytes: u64| format!("{}.{} GB", bytes / GB, bytes % GB * 10 / GB);
     let need = format!("compiling the AWS SDK takes {} GB of memory", NEEDED / GB);
     if total < NEEDED {
-        bail!("{need}, and this machine has {}. Add memory or swap space. In a container or VM, raise its limit.", gigabytes(total));
+        bail!(
+            "{need}, and this machine has {}. Add memory or swap space. In a container or VM, raise its limit.",
+            gigabytes(total)
+        );
     }
     Ok((available < NEEDED).then(|| format!("{need}, and only {} are free. Close other programs.", gigabytes(available))))
 }

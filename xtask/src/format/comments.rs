@@ -22,7 +22,8 @@ pub(super) fn wrap(source: &str, markers: &[&str], width: usize) -> String {
 /// Returns the indentation and the marker of a comment. Instructions for programs are no comments.
 fn prefix<'l>(line: &'l str, markers: &[&str]) -> Option<&'l str> {
     let text = markers.iter().find_map(|marker| line.trim_start().strip_prefix(marker))?;
-    let is_instruction = [" shellcheck ", " tflint-ignore", " renovate:", " yaml-language-server:"].iter().any(|it| text.starts_with(it));
+    let is_instruction =
+        [" shellcheck ", " tflint-ignore", " renovate:", " yaml-language-server:"].iter().any(|it| text.starts_with(it));
     ((text.is_empty() || text.starts_with(' ')) && !is_instruction).then(|| &line[..line.len() - text.len()])
 }
 
@@ -33,7 +34,8 @@ mod tests {
     #[test]
     fn wraps_each_kind_of_comment_with_its_own_marker() {
         let source = "//! one two three\n//!\n//! four\n  /// one two three\n  // five\nlet code = \"one two three\";\n";
-        let wrapped = "//! one two\n//! three\n//!\n//! four\n  /// one two\n  /// three\n  // five\nlet code = \"one two three\";\n";
+        let wrapped =
+            "//! one two\n//! three\n//!\n//! four\n  /// one two\n  /// three\n  // five\nlet code = \"one two three\";\n";
         assert_eq!(wrap(source, &["///", "//!", "//"], 14), wrapped);
     }
 

@@ -25,7 +25,9 @@ fn paragraphs(text: &str) -> Vec<Range<usize>> {
     let mut paragraphs = Vec::new();
     let mut current: Option<Range<usize>> = None;
     let mut is_verbatim = false;
-    for (event, range) in Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS).into_offset_iter() {
+    for (event, range) in
+        Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS).into_offset_iter()
+    {
         let is_inline = match event {
             Event::Start(Tag::CodeBlock(_) | Tag::Table(_) | Tag::Heading { .. } | Tag::MetadataBlock(_)) => {
                 is_verbatim = true;
@@ -102,7 +104,10 @@ mod tests {
 
     #[test]
     fn fills_a_paragraph_from_its_first_long_line() {
-        assert_eq!(wrap("short\none two three four\nfive\n\nnext\nlines\n", 14), "short\none two three\nfour five\n\nnext\nlines\n");
+        assert_eq!(
+            wrap("short\none two three four\nfive\n\nnext\nlines\n", 14),
+            "short\none two three\nfour five\n\nnext\nlines\n"
+        );
     }
 
     #[test]

@@ -18,7 +18,8 @@ pub(super) enum Optional {
 
 impl Optional {
     /// Those that are known before anything is built.
-    pub(super) const OF_THE_MACHINE: [Self; 5] = [Self::Shellcheck, Self::CargoDeny, Self::Root, Self::Docker, Self::HashicorpAws];
+    pub(super) const OF_THE_MACHINE: [Self; 5] =
+        [Self::Shellcheck, Self::CargoDeny, Self::Root, Self::Docker, Self::HashicorpAws];
 
     pub(super) fn name(self) -> &'static str {
         match self {
@@ -63,7 +64,9 @@ impl Optional {
                 ensure!(find(sh, "apt-get").is_some(), "`apt-get` is not on PATH. The test images need Debian's packages.");
                 Self::Root.obtain(sh)
             }
-            Self::HashicorpAws => Toolbox::new(sh).provide("terraform-provider-aws").context("`terraform init` could not download it, and `terraform-provider-aws` is not on PATH."),
+            Self::HashicorpAws => Toolbox::new(sh)
+                .provide("terraform-provider-aws")
+                .context("`terraform init` could not download it, and `terraform-provider-aws` is not on PATH."),
             Self::Schemas => flux::schemas(sh).map(drop),
         }
     }

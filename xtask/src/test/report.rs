@@ -59,7 +59,8 @@ impl Report {
     pub(super) fn finish(&self) -> Result<()> {
         print!("\n{self}");
         ensure!(!self.interrupted.load(Ordering::Relaxed), "interrupted");
-        let failed: Vec<&str> = self.steps.iter().filter(|step| matches!(step.1, Outcome::Failed(_))).map(|step| &*step.0).collect();
+        let failed: Vec<&str> =
+            self.steps.iter().filter(|step| matches!(step.1, Outcome::Failed(_))).map(|step| &*step.0).collect();
         if !failed.is_empty() {
             bail!("failed: {}", failed.join(", "));
         }
@@ -91,7 +92,10 @@ mod tests {
         assert!(!report.step("clippy", || bail!("a warning")));
         assert!(report.step("Vale", || Ok(())));
         report.not_run("flux-live", "no schemas");
-        assert_eq!(report.to_string(), "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\nnot run  flux-live: no schemas\n");
+        assert_eq!(
+            report.to_string(),
+            "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\nnot run  flux-live: no schemas\n"
+        );
         assert_eq!(report.finish().unwrap_err().to_string(), "failed: clippy");
     }
 

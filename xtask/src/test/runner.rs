@@ -64,7 +64,8 @@ impl<'a> Run<'a> {
             let fits = || self.deadline.is_none_or(|deadline| Instant::now() + suite.duration <= deadline);
             let provide = || Toolbox::new(self.sh).provide_all(suite.tools);
             // Compiling the tools can use up the time.
-            if self.deadline.is_some() && fits() && !suite.tools.is_empty() && !report.step(&format!("tools of {name}"), provide) {
+            if self.deadline.is_some() && fits() && !suite.tools.is_empty() && !report.step(&format!("tools of {name}"), provide)
+            {
                 continue;
             }
             if !fits() {
@@ -74,7 +75,9 @@ impl<'a> Run<'a> {
             match suite.runner {
                 Runner::Nextest(_) => has_matches |= self.rust_tests(suite, &name, report),
                 _ if !self.patterns.is_empty() => {}
-                Runner::FluxLive => self.step_with(Optional::Schemas, report, &name, || provide().and_then(|()| self.flux_live())),
+                Runner::FluxLive => {
+                    self.step_with(Optional::Schemas, report, &name, || provide().and_then(|()| self.flux_live()))
+                }
                 Runner::FluxPolicies => drop(report.step(&name, || provide().and_then(|()| self.flux_policies()))),
             }
         }
@@ -125,12 +128,14 @@ impl<'a> Run<'a> {
 
     fn nextest(&self, suite: &Suite, filter: &str, tests: &Tests) -> Result<()> {
         Toolbox::new(self.sh).provide_all(suite.tools)?;
-        let needs_docker = tests.values().flatten().any(|test| test.split("::").any(|part| Some(part) == Optional::Docker.part()));
+        let needs_docker =
+            tests.values().flatten().any(|test| test.split("::").any(|part| Some(part) == Optional::Docker.part()));
         let services = Services::start(self.sh, needs_docker)?;
         // Most tests wait for other processes half of the time.
         let threads = (3 * std::thread::available_parallelism().map_or(2, NonZero::get)).min(18).to_string();
         let patterns = self.patterns;
-        let run = cmd!(self.sh, "cargo nextest run --locked --workspace --run-ignored=all -j {threads} -E {filter} {patterns...}");
+        let run =
+            cmd!(self.sh, "cargo nextest run --locked --workspace --run-ignored=all -j {threads} -E {filter} {patterns...}");
         run.envs(services.env.clone()).quiet().run().ok().context("tests failed")
     }
 
@@ -207,7 +212,8 @@ mod tests {
     fn describes_the_tests_that_match() {
         let test = |status: &str| json!({ "filter-match": { "status": status } });
         let cases = json!({ "a::one": test("matches"), "a::two": test("matches"), "b::one": test("matches"), "c::one": test("mismatch") });
-        let tests = matching_tests(&json!({ "rust-suites": { "plugin::cli": { "testcases": cases }, "talos": { "testcases": {} } } }));
+        let tests =
+            matching_tests(&json!({ "rust-suites": { "plugin::cli": { "testcases": cases }, "talos": { "testcases": {} } } }));
         let described: Vec<String> = tests.iter().map(|(program, tests)| describe(program, tests)).collect();
         assert_eq!(described, ["3 tests of plugin::cli (a, b)"]);
     }

@@ -49,7 +49,8 @@ impl<'s> Services<'s> {
         let sh = self.sh;
         Toolbox::new(sh).provide("versitygw")?;
         // A short path: that of a Unix socket is limited to 108 bytes.
-        let folder = self.engine.insert(tempfile::Builder::new().prefix("inferadb-docker-").tempdir_in("/tmp")?).path().to_owned();
+        let folder =
+            self.engine.insert(tempfile::Builder::new().prefix("inferadb-docker-").tempdir_in("/tmp")?).path().to_owned();
         run_quietly(cmd!(sh, "{ENGINE}/start.sh {folder}"))?;
         let (host, world) = (format!("unix://{}/docker.sock", folder.display()), folder.join("world"));
         let log = File::create(folder.join("nodes.log"))?;

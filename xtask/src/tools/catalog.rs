@@ -78,7 +78,8 @@ pub(super) const TOOLS: &[Tool] = &[
     go("tflint", "tflint", "github.com/terraform-linters/tflint").or_installed(FLAG, Fit::AtLeast(0, 62)),
     go("vale", "vale", "github.com/vale-cli/vale/v3/cmd/vale").or_installed(FLAG, Fit::AtLeast(3, 13)),
     go("terraform-docs", "terraform-docs", "github.com/terraform-docs/terraform-docs").or_installed(FLAG, Fit::SameMinor),
-    go("tfplugindocs", "tfplugindocs", "github.com/hashicorp/terraform-plugin-docs/cmd/tfplugindocs").or_installed(FLAG, Fit::SameMinor),
+    go("tfplugindocs", "tfplugindocs", "github.com/hashicorp/terraform-plugin-docs/cmd/tfplugindocs")
+        .or_installed(FLAG, Fit::SameMinor),
     // What Flux links.
     go("kustomize", "kustomize", "sigs.k8s.io/kustomize/kustomize/v5").or_installed(VERSION, Fit::SameMinor),
     go("helm", "helm", "helm.sh/helm/v4/cmd/helm").or_installed(VERSION, Fit::SameMinor),
@@ -93,7 +94,8 @@ pub(super) const TOOLS: &[Tool] = &[
     go("kubectl", "kubernetes", "k8s.io/kubernetes/cmd/kubectl").or_installed(&["version", "--client"], Fit::AtLeast(1, 30)),
     go("etcd", "kubernetes", "go.etcd.io/etcd/server/v3").or_installed(FLAG, Fit::SameMinor),
     go("kube-apiserver", "kubernetes", "k8s.io/kubernetes/cmd/kube-apiserver").or_installed(FLAG, Fit::SameMinor),
-    go("kube-controller-manager", "kubernetes", "k8s.io/kubernetes/cmd/kube-controller-manager").or_installed(FLAG, Fit::SameMinor),
+    go("kube-controller-manager", "kubernetes", "k8s.io/kubernetes/cmd/kube-controller-manager")
+        .or_installed(FLAG, Fit::SameMinor),
     go("kube-scheduler", "kubernetes", "k8s.io/kubernetes/cmd/kube-scheduler").or_installed(FLAG, Fit::SameMinor),
     go("source-controller", "flux-live", "github.com/fluxcd/source-controller"),
     go("kustomize-controller", "flux-live", "github.com/fluxcd/kustomize-controller"),

@@ -20,14 +20,16 @@ pub(super) fn copy_all(sh: &Shell, folder: &Path) -> Result<()> {
 
     let gateway = copy("github.com/envoyproxy/gateway", "charts/gateway-helm", Some(|version| version))?;
     let template = gateway.folder.join("values.tmpl.yaml");
-    let values = sh.read_file(&template)?.replace("${GatewayImage}", &format!("docker.io/envoyproxy/gateway:{}", gateway.release));
+    let values =
+        sh.read_file(&template)?.replace("${GatewayImage}", &format!("docker.io/envoyproxy/gateway:{}", gateway.release));
     sh.write_file(gateway.folder.join("values.yaml"), values.replace("${GatewayImagePullPolicy}", "IfNotPresent"))?;
     sh.remove_path(template)?;
 
     // Three dependencies are in other repositories. Two are off by default, and kyverno-api only contains these definitions.
     let kyverno = copy("github.com/kyverno/kyverno", "charts/kyverno", None)?;
     let manifest = sh.read_file(kyverno.folder.join("Chart.yaml"))?;
-    let (local, _) = manifest.split_once("  - name: kyverno-api\n").context("Kyverno's chart no longer depends on kyverno-api")?;
+    let (local, _) =
+        manifest.split_once("  - name: kyverno-api\n").context("Kyverno's chart no longer depends on kyverno-api")?;
     sh.write_file(kyverno.folder.join("Chart.yaml"), local)?;
     kyverno.add(sh, "config/crds/policies.kyverno.io", "crds")?;
 

@@ -42,7 +42,10 @@ impl<'s> Module<'s> {
         let (folder, version) = (&self.folder, self.version(package)?);
         let compiler = if optimize { "all=" } else { "all=-dwarf=false -l" };
         let linker = format!("-s -w {}", version_flags(package, &version));
-        let go = cmd!(self.sh, "nice go -C {folder} {command...} -trimpath -gcflags {compiler} -ldflags {linker} -o {output} {package}");
+        let go = cmd!(
+            self.sh,
+            "nice go -C {folder} {command...} -trimpath -gcflags {compiler} -ldflags {linker} -o {output} {package}"
+        );
         // Vale's parsers of source code are written in C.
         let cgo = if package.ends_with("/vale") { "1" } else { "0" };
         // flate needs a newer Go than the other tools.
@@ -81,7 +84,8 @@ mod tests {
 
     #[test]
     fn finds_the_module_of_a_package() {
-        let go_mod = "tool a.io/b/v2/cmd\nrequire a.io/b v1.0.0\nrequire (\n\ta.io/b/v2 v2.3.4 // indirect\n\ta.io/b/v v9.0.0\n)\n";
+        let go_mod =
+            "tool a.io/b/v2/cmd\nrequire a.io/b v1.0.0\nrequire (\n\ta.io/b/v2 v2.3.4 // indirect\n\ta.io/b/v v9.0.0\n)\n";
         assert_eq!(required_version(go_mod, "a.io/b/v2/cmd"), Some("v2.3.4"));
         assert_eq!(required_version(go_mod, "a.io/b"), Some("v1.0.0"));
         assert_eq!(required_version(go_mod, "."), None);

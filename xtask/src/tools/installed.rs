@@ -39,7 +39,9 @@ pub(crate) fn find(sh: &Shell, name: &str) -> Option<PathBuf> {
     let own = sh.current_dir().join(".build/bin");
     let folders = sh.var_os("PATH")?;
     let mut programs = std::env::split_paths(&folders).map(|folder| sh.current_dir().join(folder).join(name));
-    programs.find(|path| !path.starts_with(&own) && path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0))
+    programs.find(|path| {
+        !path.starts_with(&own) && path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
+    })
 }
 
 /// Returns a program on `PATH` if its version fits. `pinned` is the version that would be compiled.

@@ -110,10 +110,14 @@ impl<'s> Toolbox<'s> {
         let mut hasher = DefaultHasher::new();
         installed.hash(&mut hasher);
         let inputs = match tool.source {
-            Source::Go { folder, .. } | Source::GoTests { folder } => [module(folder)?, paths(&["xtask/src/tools/go.rs"])].concat(),
+            Source::Go { folder, .. } | Source::GoTests { folder } => {
+                [module(folder)?, paths(&["xtask/src/tools/go.rs"])].concat()
+            }
             Source::Machinery => module("machinery")?,
             Source::Charts => [module("charts")?, paths(&["xtask/src/tools/charts.rs"])].concat(),
-            Source::Cilium => [module("charts")?, paths(&["xtask/src/tools/charts.rs", "talos/cilium-values.yaml", "versions.yaml"])].concat(),
+            Source::Cilium => {
+                [module("charts")?, paths(&["xtask/src/tools/charts.rs", "talos/cilium-values.yaml", "versions.yaml"])].concat()
+            }
             Source::HashicorpAws => paths(&[HASHICORP_AWS]),
             Source::Cargo { version, .. } => {
                 version.hash(&mut hasher);
@@ -134,7 +138,9 @@ impl<'s> Toolbox<'s> {
         }
         match tool.source {
             Source::Go { folder, package } => Module::new(sh, folder).compile(&["build"], package, target, self.optimize),
-            Source::GoTests { folder } => Module::new(sh, folder).compile(&["test", "-c", "-vet=off"], ".", target, self.optimize),
+            Source::GoTests { folder } => {
+                Module::new(sh, folder).compile(&["test", "-c", "-vet=off"], ".", target, self.optimize)
+            }
             Source::Machinery => {
                 let module = Module::new(sh, "machinery");
                 let files = module.files()?;
@@ -151,7 +157,10 @@ impl<'s> Toolbox<'s> {
             }
             Source::Cargo { version, options } => {
                 let root = &self.folder;
-                let install = cmd!(sh, "nice cargo install --locked --debug --force --no-track --root {root} {options...} {name}@{version}");
+                let install = cmd!(
+                    sh,
+                    "nice cargo install --locked --debug --force --no-track --root {root} {options...} {name}@{version}"
+                );
                 run_quietly(install.env("CARGO_PROFILE_DEV_DEBUG", "0").env_remove("CARGO_TARGET_DIR")).map(drop)
             }
             Source::HashicorpAws => Ok(symlink(self.download_hashicorp_aws()?, target)?),
