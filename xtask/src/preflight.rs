@@ -38,7 +38,7 @@ pub(crate) fn memory(sh: &Shell) -> Result<()> {
     if compiled.iter().filter_map(|file| file.file_name()?.to_str()).any(is_sdk) {
         return Ok(());
     }
-    let mut system = System::new();
+    let mut system = System::new()?;
     system.refresh_memory();
     let total = system.cgroup_limits().map_or(system.total_memory(), |limits| limits.total_memory);
     if let Some(warning) = judge(total + system.total_swap(), system.available_memory().min(total) + system.free_swap())? {

@@ -131,11 +131,10 @@ mod tests {
 
     #[test]
     fn never_changes_what_a_page_says() {
-        let said = |text: &str| {
-            let mut events: Vec<Event<'_>> = Parser::new(text).collect();
-            events.iter_mut().filter(|event| **event == Event::SoftBreak).for_each(|event| *event = Event::Text(" ".into()));
-            format!("{:?}", pulldown_cmark::TextMergeStream::new(events.into_iter()).collect::<Vec<_>>())
-        };
+        fn said(text: &str) -> Vec<Event<'_>> {
+            let events = Parser::new(text).map(|event| if event == Event::SoftBreak { Event::Text(" ".into()) } else { event });
+            pulldown_cmark::TextMergeStream::new(events).collect()
+        }
         let text = "\\* a *b c* + d 1) e # f  \ng > h <b>i</b> `j` = k\n\n1. l **m n** --- o\n   p\n\n   q r s\n";
         for width in 1..40 {
             let wrapped = wrap(text, width);

@@ -19,6 +19,21 @@ use crate::workspace::built;
 /// Names of tests, by their test program.
 type Tests = BTreeMap<String, Vec<String>>;
 
+/// The tests of a suite on this machine.
+struct Plan {
+    /// nextest's filter for `runnable`.
+    filter: String,
+    runnable: Tests,
+    /// The others, by what they need.
+    left_out: Vec<(Optional, Tests)>,
+}
+
+impl Plan {
+    fn has_tests(&self) -> bool {
+        !self.runnable.is_empty() || self.left_out.iter().any(|(_, tests)| !tests.is_empty())
+    }
+}
+
 pub(super) struct Run<'a> {
     sh: &'a Shell,
     patterns: &'a [String],
@@ -76,7 +91,7 @@ impl<'a> Run<'a> {
                 Runner::Nextest(_) => has_matches |= self.rust_tests(suite, &name, report),
                 _ if !self.patterns.is_empty() => {}
                 Runner::FluxLive => {
-                    self.step_with(Optional::Schemas, report, &name, || provide().and_then(|()| self.flux_live()))
+                    self.step_with(Optional::Schemas, report, &name, || provide().and_then(|()| self.flux_live()));
                 }
                 Runner::FluxPolicies => drop(report.step(&name, || provide().and_then(|()| self.flux_policies()))),
             }
@@ -91,33 +106,32 @@ impl<'a> Run<'a> {
 
     /// Runs the tests that can run here, and lists the others. Returns whether the suite has tests that match the patterns.
     fn rust_tests(&self, suite: &Suite, name: &str, report: &mut Report) -> bool {
-        let plan = self.plan(suite);
-        let (filter, runnable, left_out) = match plan {
+        let plan = match self.plan(suite) {
             Ok(plan) => plan,
             Err(error) => return !report.step(name, || Err(error)),
         };
-        if !runnable.is_empty() {
-            report.step(name, || self.nextest(suite, &filter, &runnable));
+        if !plan.runnable.is_empty() {
+            report.step(name, || self.nextest(suite, &plan.filter, &plan.runnable));
         }
-        for (optional, tests) in &left_out {
+        for (optional, tests) in &plan.left_out {
             for (program, tests) in tests {
                 report.not_run(&describe(program, tests), &format!("needs {}", optional.name()));
             }
         }
-        !runnable.is_empty() || left_out.iter().any(|(_, tests)| !tests.is_empty())
+        plan.has_tests()
     }
 
-    /// Returns the filter for the tests that can run, those tests, and the others by what they lack.
-    fn plan(&self, suite: &Suite) -> Result<(String, Tests, Vec<(Optional, Tests)>)> {
+    fn plan(&self, suite: &Suite) -> Result<Plan> {
         let mut filter = suite.filter().context("the suite has no Rust tests")?;
-        ensure!(!self.patterns.is_empty() || !self.list(&filter)?.is_empty(), "the filter of the suite matches no test");
         let mut left_out = Vec::new();
         for (optional, part) in self.missing.keys().filter_map(|optional| Some((*optional, with_part(optional.part()?)))) {
             left_out.push((optional, self.list(&format!("({filter}) & {part}"))?));
             filter = format!("{filter} - {part}");
         }
         let runnable = self.list(&filter)?;
-        Ok((filter, runnable, left_out))
+        let plan = Plan { filter, runnable, left_out };
+        ensure!(plan.has_tests() || !self.patterns.is_empty(), "the filter of the suite matches no test");
+        Ok(plan)
     }
 
     fn list(&self, filter: &str) -> Result<Tests> {
