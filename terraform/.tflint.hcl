@@ -1,4 +1,4 @@
-# tflint rules for `make lint`.
+# tflint rules for `make test`.
 plugin "terraform" {
   enabled = true
   preset  = "all"

@@ -1,4 +1,4 @@
-// Builds actionlint: `make lint`.
+// Builds actionlint for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/actionlint
 
 go 1.26.6

@@ -1,4 +1,4 @@
-// Builds crd-oracle, with which tests compare the plugin. `make tools` runs it.
+// Builds crd-oracle, with which tests compare the plugin.
 module inferadb.com/acceptance-tests/tools/crd-oracle
 
 go 1.26.6

@@ -1,4 +1,4 @@
-// Builds flux-oracle, with which tests compare the plugin. `make tools` runs it.
+// Builds flux-oracle, with which tests compare the plugin.
 module inferadb.com/acceptance-tests/tools/flux-oracle
 
 go 1.26.6

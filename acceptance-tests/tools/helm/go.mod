@@ -1,4 +1,4 @@
-// Builds the Helm version that Flux 2.9 uses. `make tools` runs it.
+// Builds the Helm version that Flux 2.9 uses.
 module inferadb.com/acceptance-tests/tools/helm
 
 go 1.26.6

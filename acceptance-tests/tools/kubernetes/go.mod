@@ -1,4 +1,4 @@
-// Builds the control plane and kubectl for `make test-kubernetes`, `make flux-full` and `make flux-live`.
+// Builds the control plane and kubectl for the live checks.
 module inferadb.com/acceptance-tests/tools/kubernetes
 
 go 1.26.6

@@ -1,4 +1,4 @@
-// Builds the kustomize version that Flux 2.9 uses. `make tools` runs it.
+// Builds the kustomize version that Flux 2.9 uses.
 module inferadb.com/acceptance-tests/tools/kustomize
 
 go 1.26.6

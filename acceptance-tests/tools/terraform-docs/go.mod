@@ -1,4 +1,4 @@
-// Builds terraform-docs: `make module-docs`.
+// Builds terraform-docs for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/terraform-docs
 
 go 1.26.6

@@ -1,4 +1,4 @@
-// Builds tflint: `make lint`.
+// Builds tflint for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/tflint
 
 go 1.26.6

@@ -1,4 +1,4 @@
-// Builds OpenTofu: `make tofu`.
+// Builds OpenTofu for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/tofu
 
 go 1.26.6

@@ -1,4 +1,4 @@
-// Builds Vale: `make lint`.
+// Builds Vale for `cargo xtask tools`.
 module inferadb.com/acceptance-tests/tools/vale
 
 go 1.26.6
