@@ -108,7 +108,10 @@ fn each_component_changes_its_own_places_and_together_they_change_all_pins() {
         let changes = set(&mut checkout, component, &new);
         for change in &changes {
             assert_eq!(change.new, change.old.replace(old, &new), "{component}: {change:?}");
-            assert!(!change.file.contains("/tests/") && !change.file.ends_with(".mod"), "{component}: {change:?}");
+            assert!(
+                !change.file.contains("/tests/") && !change.file.starts_with("acceptance-tests/tools/"),
+                "{component}: {change:?}"
+            );
             changed.insert((change.file.clone(), change.line));
         }
         assert_eq!(changes.iter().filter(|change| change.file == "versions.yaml").count(), 1, "{component}: {changes:?}");
