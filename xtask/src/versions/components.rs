@@ -32,7 +32,7 @@ macro_rules! go_get {
     };
 }
 
-/// The places of an attribute of `inferadb_cluster`, and of the same setting in `talconfig.yaml` and in a table.
+/// The places of an attribute of `inferadb_cluster`, and of the same setting in `talconfig.yaml`.
 macro_rules! cluster_setting {
     ($attribute:literal, $talconfig:literal) => {
         &[
@@ -43,7 +43,6 @@ macro_rules! cluster_setting {
                 "terraform/modules/*/variables.tf",
                 concat!("^variable \"", $attribute, r#"" \{\n(?: .*\n|\n)*?  default += "{version}""#),
             ),
-            Text("docs/environment-parity.md", concat!(r"`var\.", $attribute, r"` \| {version} \| {version} \| {version} \|")),
             Key("talos/talconfig.yaml", $talconfig),
         ]
     };
