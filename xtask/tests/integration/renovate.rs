@@ -69,7 +69,7 @@ fn found_by_flux_manager(manager: &Json) -> Vec<Dependency> {
             let (spec, chart) = (&object["spec"], &object["spec"]["chart"]["spec"]);
             let url = |prefix: &str| spec["url"].as_str().and_then(|url| url.strip_prefix(prefix));
             add("docker", url("oci://"), &spec["ref"]["tag"]);
-            add("github-tags", url("https://github.com/"), &spec["ref"]["tag"]);
+            add("github-tags", url("https://github.com/").and(object["metadata"]["name"].as_str()), &spec["ref"]["tag"]);
             add("helm", chart["chart"].as_str().filter(|_| chart["sourceRef"]["kind"] == "HelmRepository"), &chart["version"]);
             let mut values = vec![&spec["values"]];
             while let Some(value) = values.pop() {
