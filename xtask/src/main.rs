@@ -5,6 +5,8 @@
 mod release;
 mod versions;
 
+use std::process::ExitCode;
+
 use anyhow::{Context as _, Result};
 use clap::Parser;
 use xshell::Shell;
@@ -19,8 +21,14 @@ enum Task {
     SetVersion(versions::Args),
 }
 
-fn main() -> Result<()> {
-    let task = Task::parse();
+fn main() -> ExitCode {
+    // Returning the error would add a backtrace wherever RUST_BACKTRACE is set.
+    let Err(error) = run(Task::parse()) else { return ExitCode::SUCCESS };
+    eprintln!("error: {}", error.chain().map(ToString::to_string).collect::<Vec<_>>().join("\n  "));
+    ExitCode::FAILURE
+}
+
+fn run(task: Task) -> Result<()> {
     let shell = Shell::new()?;
     let current = shell.current_dir();
     let root = current.ancestors().find(|folder| folder.join("versions.yaml").is_file());

@@ -88,8 +88,5 @@ fn documented_policy_matches_the_calls() {
     let missing: Vec<_> = required.difference(&allowed).collect();
     let unused: Vec<_> = allowed.difference(&required).collect();
     assert!(missing.is_empty(), "docs/guides/aws-permissions.md does not allow {missing:?}: add them");
-    assert!(
-        unused.is_empty(),
-        "docs/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them"
-    );
+    assert!(unused.is_empty(), "docs/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them");
 }
