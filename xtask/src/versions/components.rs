@@ -67,7 +67,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         ],
     ),
     component("kubernetes", cluster_setting!("kubernetes_version", "kubernetesVersion"), &[GENERATE]),
-    component(CLOUD_CONTROLLER_MANAGER, &[Text("provider/**/integration/controller.rs", r#"^ *\({minor}, "{version}"\),"#)], &[]),
+    component(CLOUD_CONTROLLER_MANAGER, &[Text("provider/clouds/**/controller.rs", r#"^ *\({minor}, "{version}"\),"#)], &[]),
     component(
         "flux",
         &[Key("flux/clusters/*/flux-system/flux-instance.yaml", "spec/distribution/version")],

@@ -58,10 +58,9 @@ fn busybox_leaves_the_cloud_controller_manager_alone() {
 
 #[test]
 fn the_cloud_controller_manager_changes_for_one_kubernetes_version_and_leaves_flux_alone() {
-    assert_eq!(
-        update(CONTROLLER, "v1.37.0", "v1.37.1"),
-        ["integration/controller.rs (37, \"v1.37.1\"),", "versions.yaml \"1.37\": v1.37.1"]
-    );
+    let changes = update(CONTROLLER, "v1.37.0", "v1.37.1");
+    assert!(changes[0].ends_with("/controller.rs (37, \"v1.37.1\"),"), "{changes:?}");
+    assert_eq!(changes[1..], ["versions.yaml \"1.37\": v1.37.1"]);
 }
 
 #[test]
