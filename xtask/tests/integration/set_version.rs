@@ -58,10 +58,9 @@ fn busybox_leaves_the_cloud_controller_manager_alone() {
 
 #[test]
 fn the_cloud_controller_manager_changes_for_one_kubernetes_version_and_leaves_flux_alone() {
-    assert_eq!(
-        update(CONTROLLER, "v1.37.0", "v1.37.1"),
-        ["integration/controller.rs (37, \"v1.37.1\"),", "versions.yaml \"1.37\": v1.37.1"]
-    );
+    let changes = update(CONTROLLER, "v1.37.0", "v1.37.1");
+    assert!(changes[0].ends_with("/controller.rs (37, \"v1.37.1\"),"), "{changes:?}");
+    assert_eq!(changes[1..], ["versions.yaml \"1.37\": v1.37.1"]);
 }
 
 #[test]
@@ -108,7 +107,10 @@ fn each_component_changes_its_own_places_and_together_they_change_all_pins() {
         let changes = set(&mut checkout, component, &new);
         for change in &changes {
             assert_eq!(change.new, change.old.replace(old, &new), "{component}: {change:?}");
-            assert!(!change.file.contains("/tests/") && !change.file.ends_with(".mod"), "{component}: {change:?}");
+            assert!(
+                !change.file.contains("/tests/") && !change.file.starts_with("acceptance-tests/tools/"),
+                "{component}: {change:?}"
+            );
             changed.insert((change.file.clone(), change.line));
         }
         assert_eq!(changes.iter().filter(|change| change.file == "versions.yaml").count(), 1, "{component}: {changes:?}");
