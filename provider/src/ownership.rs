@@ -3,7 +3,7 @@
 //! Terraform stores a resource in the state only after the provider has created it. If the provider is killed before that, there are
 //! cloud resources that no state knows. To find them again, each Terraform resource has an anchor: its first cloud resource, which is
 //! the network of a region, the security group of a cluster, or the bucket of a backup store. The anchor is tagged with a random
-//! ownership ID, which is also in the state (attribute `claim`). Another tag shows whether the resource is finished:
+//! ownership ID, which is also in the state (attribute `ownership_id`). Another tag shows whether the resource is finished:
 //!
 //! | finished | meaning | next create | refresh |
 //! | --- | --- | --- | --- |

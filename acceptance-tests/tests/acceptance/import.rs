@@ -87,7 +87,7 @@ async fn imports_into_a_second_state(kind: Kind) {
     world.assert_unchanged_since(before);
     let imported = second.attributes("inferadb_cluster.demo").await.unwrap();
     for attribute in
-        ["id", "claim", "config_contract", "credentials_in_state", "endpoint", "nodes", "pod_cidr", "tags", "tags_all"]
+        ["id", "ownership_id", "config_contract", "credentials_in_state", "endpoint", "nodes", "pod_cidr", "tags", "tags_all"]
     {
         assert_eq!(imported[attribute], created[attribute], "{attribute}");
     }
@@ -145,7 +145,7 @@ async fn the_plan_is_empty_after_an_import_on_docker() {
     import_region_and_cluster(&second).await;
     second.plan().await.unwrap().is_empty_plan();
     let imported = second.attributes("inferadb_cluster.demo").await.unwrap();
-    for attribute in ["id", "claim", "image", "ingress", "config_contract", "endpoint", "internal_endpoint", "nodes"] {
+    for attribute in ["id", "ownership_id", "image", "ingress", "config_contract", "endpoint", "internal_endpoint", "nodes"] {
         assert_eq!(imported[attribute], created[attribute], "{attribute}");
     }
     second.destroy().await.unwrap().succeeds();

@@ -29,7 +29,7 @@ pub(super) async fn delete(
     let force = prior.force_destroy.known() == Some(&true);
     let failed = |error: clouds::Error| delete_error(&summary, &error, force);
 
-    let ownership_id = OwnershipId(prior.claim.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchor = cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
     let Some(anchor) = ownership::find_owned(anchor.as_slice(), &ownership_id.0) else {
         tracing::info!(backup = %id, "the backup store is already deleted, or another state has adopted it");

@@ -22,10 +22,10 @@ pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<B
         .map_err(failed)?
         .ok_or_else(missing)?;
     let state = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
-    Ok(BackupModel { claim: ownership_id.0.into(), ..state })
+    Ok(BackupModel { ownership_id: ownership_id.0.into(), ..state })
 }
 
-/// Reads the attributes of a backup store from the cloud, except for `claim`. Returns `None` if the bucket no longer exists.
+/// Reads the attributes of a backup store from the cloud, except for `ownership_id`. Returns `None` if the bucket no longer exists.
 pub(super) async fn describe(
     provider: &ProviderData,
     id: &MemberId,

@@ -57,7 +57,7 @@ pub(crate) struct BackupModel {
     pub(crate) id: Value<String>,
     /// Random ownership ID. The provider only changes the bucket if it has a tag with this ID.
     #[attr(computed)]
-    pub(crate) claim: Value<String>,
+    pub(crate) ownership_id: Value<String>,
     /// `ready`, or `unfinished` if creation was interrupted.
     #[attr(computed)]
     pub(crate) status: Value<String>,

@@ -63,7 +63,7 @@ pub(super) fn update(
     let id = prior.id.as_str().unwrap_or_default();
     cx.provider_data.check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
-    cx.provider_data.planned.add_state(prior.claim.as_str().unwrap_or_default());
+    cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
     let is_replaced = config.name != prior.name || config.region_id != prior.region_id;
     if is_replaced {
         check_protection(prior)?;

@@ -15,7 +15,7 @@ pub(super) async fn read(cx: &ReadContext<ProviderData>, state: BackupModel) -> 
     let connection =
         cx.provider_data.connection_for(&id.to_string(), &id.region.cloud_region, &state.environment, &state.account_id).await?;
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error);
-    let ownership_id = state.claim.as_str().unwrap_or_default();
+    let ownership_id = state.ownership_id.as_str().unwrap_or_default();
     let anchor = connection.cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
     let Some(anchor) = ownership::find_owned(anchor.as_slice(), ownership_id) else { return Ok(None) };
     let Some(existing) = connection.cloud.read_backup(&anchor.id).await.map_err(failed)? else { return Ok(None) };

@@ -82,7 +82,7 @@ pub(super) fn applied(
     status: &str,
 ) -> BackupModel {
     BackupModel {
-        claim: ownership_id.0.as_str().into(),
+        ownership_id: ownership_id.0.as_str().into(),
         status: status.into(),
         drift: Value::Known(Vec::new()),
         bucket: existing.bucket.as_str().into(),

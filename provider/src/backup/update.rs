@@ -23,7 +23,7 @@ pub(super) async fn update(
 
     let summary = format!("Cannot update backup store `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let ownership_id = OwnershipId(prior.claim.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchor = cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
     let anchor = ownership::find_owned(anchor.as_slice(), &ownership_id.0)
         .ok_or_else(|| ownership::missing(ResourceKind::Backup, &id.to_string()))?;

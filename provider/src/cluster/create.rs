@@ -127,7 +127,7 @@ pub(super) async fn create(
 fn initial_state(region_context: &RegionContext, ownership_id: &OwnershipId, plan: &ClusterModel) -> ClusterModel {
     ClusterModel {
         status: ownership::UNFINISHED.into(),
-        claim: ownership_id.0.as_str().into(),
+        ownership_id: ownership_id.0.as_str().into(),
         id: region_context.cluster_id(plan.name.as_str().unwrap_or_default()).to_string().into(),
         environment: region_context.region_id.environment.as_str().into(),
         account_id: region_context.account_id.as_str().into(),

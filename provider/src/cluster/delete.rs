@@ -30,7 +30,7 @@ pub(super) async fn delete(
     }
     let region_id = parse_region_id(&prior.region_id)?;
     let connection = cx.provider_data.connection_for(id, &region_id.cloud_region, &prior.environment, &prior.account_id).await?;
-    let Some(ownership_id) = prior.claim.as_str() else { return Ok(()) };
+    let Some(ownership_id) = prior.ownership_id.as_str() else { return Ok(()) };
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot delete cluster `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);

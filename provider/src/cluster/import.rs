@@ -63,7 +63,7 @@ pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<(
     let existing = nodes::read(cx, cloud, &bundle, &id, machines).await?;
     let mut model = attributes::read(cx, &region_context, &id, &cluster, &details, &bundle, &existing).await?;
     extensions::set(cx, &region_context, &mut model, &existing).await;
-    model.claim = ownership_id.0.into();
+    model.ownership_id = ownership_id.0.into();
     model.deletion_protection = anchor.is_protected().into();
     let groups = groups::add_pools(&region_context, &anchor.id, &existing.version, &mut model).await?;
     set_patches(cx, &mut model, &bundle, &existing, &groups)?;

@@ -145,7 +145,7 @@ pub(crate) struct ClusterModel {
     pub(crate) status: Value<String>,
     /// Random ownership ID. The provider only changes the cluster if its security group has a tag with this ID.
     #[attr(computed)]
-    pub(crate) claim: Value<String>,
+    pub(crate) ownership_id: Value<String>,
     /// Environment that the cluster belongs to.
     #[attr(computed)]
     pub(crate) environment: Value<String>,

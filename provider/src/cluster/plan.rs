@@ -171,7 +171,7 @@ pub(super) async fn update(
         || plan.service_cidr != prior.service_cidr;
     if is_replaced {
         // `read` does this too, but Terraform does not call it with `-refresh=false`.
-        cx.provider_data.planned.add_state(prior.claim.as_str().unwrap_or_default());
+        cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
         super::delete::check_protection(prior)?;
         super::volumes::warn_before_destroy(cx, prior).await;
         // Terraform then plans the create.

@@ -31,7 +31,8 @@ pub(super) async fn read(
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
 
     let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let Some((ownership_id, anchor)) = state.claim.as_str().and_then(|id| Some((id, ownership::find_owned(&anchors, id)?)))
+    let Some((ownership_id, anchor)) =
+        state.ownership_id.as_str().and_then(|id| Some((id, ownership::find_owned(&anchors, id)?)))
     else {
         tracing::info!(cluster = id, "the cluster no longer exists, or another state has adopted it");
         return Ok(None);

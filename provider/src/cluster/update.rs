@@ -64,7 +64,7 @@ pub(super) async fn update(
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
 
     let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let ownership_id = OwnershipId(prior.claim.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchor = ownership::find_owned(&anchors, &ownership_id.0).ok_or_else(|| modified_by_another_run(&name))?.clone();
     deletion_protection::apply(cloud, &anchor, &plan.deletion_protection).await.map_err(failed)?;
     let (mut existing, spares) = select_nodes(cloud.machines(&anchor.id).await.map_err(failed)?, &prior);
@@ -172,7 +172,7 @@ async fn update_protection(
     let id = prior.id.as_str().unwrap_or_default();
     let connection = cx.provider_data.connection_for(id, &region_id.cloud_region, &prior.environment, &prior.account_id).await?;
     let anchors = connection.cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let ownership_id = prior.claim.as_str().unwrap_or_default();
+    let ownership_id = prior.ownership_id.as_str().unwrap_or_default();
     let anchor = ownership::find_owned(&anchors, ownership_id).ok_or_else(|| modified_by_another_run(name))?;
     deletion_protection::apply(&*connection.cloud, anchor, &plan.deletion_protection).await.map_err(failed)?;
     Ok(())

@@ -26,7 +26,7 @@ pub(super) async fn delete(
     let summary = format!("Cannot delete region `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
 
-    let ownership_id = OwnershipId(prior.claim.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
     let Some(anchor) = ownership::find_owned(&anchors, &ownership_id.0) else {
         tracing::info!(region = %id, "the region is already deleted, or another state has adopted it");

@@ -22,10 +22,10 @@ pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<R
         .map_err(failed)?
         .ok_or_else(missing)?;
     let state = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
-    Ok(RegionModel { claim: ownership_id.0.into(), ..state })
+    Ok(RegionModel { ownership_id: ownership_id.0.into(), ..state })
 }
 
-/// Reads the attributes of a region from the cloud, except for `claim`. Returns `None` if the network no longer exists.
+/// Reads the attributes of a region from the cloud, except for `ownership_id`. Returns `None` if the network no longer exists.
 pub(super) async fn describe(
     provider: &ProviderData,
     id: &RegionId,

@@ -75,7 +75,7 @@ pub(crate) struct RegionModel {
     /// Random ownership ID. The provider only changes the region if the network has a tag with this ID. With a `network` block,
     /// the tag is on the security group of the ingress load balancer instead.
     #[attr(computed)]
-    pub(crate) claim: Value<String>,
+    pub(crate) ownership_id: Value<String>,
     /// `ready`, or `unfinished` if creation was interrupted.
     #[attr(computed)]
     pub(crate) status: Value<String>,

@@ -107,7 +107,7 @@ pub(super) async fn update(
     let id = prior.id.as_str().unwrap_or_default();
     cx.provider_data.check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
-    cx.provider_data.planned.add_state(prior.claim.as_str().unwrap_or_default());
+    cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
     set_computed(&cx.provider_data, config, plan);
     check_all(&plan.tags_all)?;
     for warning in config::warnings(Some(prior), plan) {

@@ -14,7 +14,7 @@ pub(super) async fn read(cx: &ReadContext<ProviderData>, state: RegionModel) -> 
     let connection =
         cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &state.environment, &state.account_id).await?;
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{id}`"), &error);
-    let ownership_id = state.claim.as_str().unwrap_or_default();
+    let ownership_id = state.ownership_id.as_str().unwrap_or_default();
     let anchors = connection.cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
     let Some(anchor) = ownership::find_owned(&anchors, ownership_id) else { return Ok(None) };
     let Some(existing) = connection.cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(None) };

@@ -33,7 +33,7 @@ pub(super) fn fqdn(block: &Value<Dns>) -> Value<String> {
 /// Returns the state during and after an apply: the plan, with the values that come from the cloud.
 pub(super) fn applied(plan: &RegionModel, existing: &RegionState, ownership_id: &OwnershipId, status: &str) -> RegionModel {
     RegionModel {
-        claim: ownership_id.0.as_str().into(),
+        ownership_id: ownership_id.0.as_str().into(),
         status: status.into(),
         drift: Value::Known(Vec::new()),
         cidr_block: if plan.cidr_block.is_known() { plan.cidr_block.clone() } else { cidr_block(plan, existing) },

@@ -27,7 +27,7 @@ pub(super) async fn update(
 
     let summary = format!("Cannot update region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let ownership_id = OwnershipId(prior.claim.as_str().unwrap_or_default().to_owned());
+    let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
     let anchor = ownership::find_owned(&anchors, &ownership_id.0)
         .ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;

@@ -87,7 +87,7 @@ pub(super) async fn read(
         tags: cx.provider_data.without_default_tags(&cluster.user_tags()),
         tags_all: tags::refresh(&Value::Null, &cluster.user_tags()),
         status: ownership::READY.into(),
-        claim: Value::Null,
+        ownership_id: Value::Null,
         environment: id.region.environment.as_str().into(),
         account_id: region_context.account_id.as_str().into(),
         provider_type: id.region.cloud_region.provider_type.as_str().into(),

@@ -101,7 +101,7 @@ pub(in crate::cluster) async fn lost_quorum(
     region_id: &RegionId,
     secrets: Option<&SecretsBundle>,
 ) -> Result<Option<LostQuorum>, Diagnostics> {
-    let Some(ownership_id) = prior.claim.as_str().filter(|_| lacks_control_plane(prior)) else { return Ok(None) };
+    let Some(ownership_id) = prior.ownership_id.as_str().filter(|_| lacks_control_plane(prior)) else { return Ok(None) };
     let Some(connection) = provider.connection_if_known(&region_id.cloud_region).await? else { return Ok(None) };
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the control-plane nodes", &error);
     let anchors = connection.cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;

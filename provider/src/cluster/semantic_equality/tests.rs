@@ -100,7 +100,7 @@ fn configured() -> ClusterModel {
         tags: Value::Null,
         tags_all: Value::Null,
         status: "ready".into(),
-        claim: "claim".into(),
+        ownership_id: "owner".into(),
         environment: "production".into(),
         account_id: "123456789012".into(),
         provider_type: "aws".into(),
