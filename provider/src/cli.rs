@@ -13,7 +13,7 @@ use tf_provider::{Diagnostic, Diagnostics, Value};
 use time::format_description::well_known::Rfc3339;
 use zeroize::Zeroizing;
 
-use crate::cloud_settings::CloudSettings;
+use crate::cloud_settings::{CloudSettings, Connectors};
 use crate::credentials::{Issuer, check_role, parse_ttl};
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
@@ -106,7 +106,7 @@ pub(crate) fn is_requested() -> bool {
 }
 
 /// Runs the command in the program's arguments.
-pub(crate) async fn run() -> ExitCode {
+pub(crate) async fn run(connectors: Connectors) -> ExitCode {
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => {
@@ -116,7 +116,8 @@ pub(crate) async fn run() -> ExitCode {
     };
     let (Command::Kubeconfig(KubeconfigArgs { common, .. }) | Command::Talosconfig(TalosconfigArgs { common, .. })) =
         &cli.command;
-    let issued = tokio::time::timeout(TIMEOUT, Box::pin(issue(&cli.command, common))).await.unwrap_or_else(|_| Err(timeout()));
+    let issued =
+        tokio::time::timeout(TIMEOUT, Box::pin(issue(connectors, &cli.command, common))).await.unwrap_or_else(|_| Err(timeout()));
     match issued.and_then(|config| write(&config, common.output.as_deref()).map_err(Into::into)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(errors) => {
@@ -128,8 +129,8 @@ pub(crate) async fn run() -> ExitCode {
     }
 }
 
-async fn issue(command: &Command, common: &CommonArgs) -> Result<Zeroizing<String>, Diagnostics> {
-    let clouds = CloudSettings::new(&Value::Null, &Value::Null)?;
+async fn issue(connectors: Connectors, command: &Command, common: &CommonArgs) -> Result<Zeroizing<String>, Diagnostics> {
+    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null)?;
     let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
     let issuer = Issuer::open(&provider, &common.cluster_id, "`CLUSTER_ID`").await?;
     match command {

@@ -7,7 +7,7 @@ use clouds::ProviderType;
 use tf_provider::{Diagnostics, Model, Value};
 
 use crate::backup::{BackupDataSource, BackupResource};
-use crate::cloud_settings::{Aws, CloudSettings, Docker};
+use crate::cloud_settings::{Aws, CloudSettings, Connectors, Docker};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
 use crate::ids::MAX_SCOPE_NAME;
@@ -76,12 +76,15 @@ fn account_ids(ids: &[Value<String>]) -> Result<(), String> {
 }
 
 /// The `inferadb` provider.
-pub(crate) struct Inferadb;
+pub(crate) struct Inferadb {
+    pub(crate) connectors: Connectors,
+}
 
 impl tf_provider::Provider for Inferadb {
     const NAME: &'static str = "inferadb";
     const ISSUES_URL: Option<&'static str> = Some("https://github.com/inferadb/deploy/issues");
     const USAGE: Option<&'static str> = Some("To get credentials for a cluster, run the program with `--help`.");
+    // These are prefixes: `clouds` includes the crate of each cloud.
     const LOG_TARGETS: &'static [&'static str] = &["terraform_provider_inferadb", "clouds", "talos"];
     // It logs an error for each request to an API server that is still starting.
     const MUTED_LOG_TARGETS: &'static [&'static str] = &["kube_client"];
@@ -93,7 +96,7 @@ impl tf_provider::Provider for Inferadb {
         _cx: &tf_provider::ConfigureContext,
         config: ProviderModel,
     ) -> Result<Arc<ProviderData>, Diagnostics> {
-        let clouds = CloudSettings::new(&config.aws, &config.docker)?;
+        let clouds = CloudSettings::new(self.connectors, &config.aws, &config.docker)?;
         Ok(Arc::new(ProviderData::new(
             config.environment,
             config.allowed_account_ids,

@@ -118,7 +118,7 @@ impl ProviderData {
 
     async fn connect(&self, cloud_region: &CloudRegion) -> Result<Connection, Diagnostic> {
         let summary = format!("Cannot connect to `{cloud_region}`");
-        let cloud = self.settings.connect(cloud_region).await.map_err(|error| diagnostics::read_error(&summary, &error))?;
+        let cloud = self.settings.connect(cloud_region, &summary).await?;
         let account_id = cloud.account().await.map_err(|error| diagnostics::read_error(&summary, &error))?;
         self.check_allowed(&account_id)?;
         Ok(Connection { cloud, account_id })

@@ -31,10 +31,10 @@ fn terraform_argument(cluster: &str, name: &str) -> Option<String> {
 #[test]
 fn listeners_have_the_node_ports_of_the_load_balancers() {
     let Some(objects) = built_objects("listeners_have_the_node_ports_of_the_load_balancers") else { return };
-    let aws = read("provider/clouds/src/aws/region/ingress.rs");
+    let aws = read("provider/clouds/aws/src/region/ingress.rs");
     let https = aws.split("const HTTPS: u16 = ").nth(1).unwrap().split(';').next().unwrap();
     let aws = aws.replace("HTTPS", https);
-    let docker = read("provider/clouds/src/docker/load_balancer.rs");
+    let docker = read("provider/clouds/docker/src/load_balancer.rs");
     for cluster in clusters() {
         let service = &spec(objects, cluster, "EnvoyProxy", "public")["provider"]["kubernetes"]["envoyService"];
         assert_eq!([&service["type"], &service["externalTrafficPolicy"]], ["NodePort", "Cluster"], "{cluster}");

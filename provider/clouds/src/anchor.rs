@@ -73,12 +73,12 @@ impl AnchorResource {
     }
 
     /// Describes the resource for messages.
-    pub(crate) fn description(&self) -> String {
+    pub fn description(&self) -> String {
         format!("{} `{}` (`{}`)", tags::kind_name(self.kind), self.name, self.id)
     }
 
     /// Returns the error for a resource that another state owns.
-    pub(crate) fn ownership_mismatch(&self) -> Error {
+    pub fn ownership_mismatch(&self) -> Error {
         Error::OwnershipMismatch {
             object: self.description(),
             owner: self.ownership_id.as_ref().map(|ownership_id| ownership_id.0.clone()),
@@ -115,7 +115,7 @@ pub trait AnchorApi: Send + Sync {
 }
 
 /// Fails if there are clusters or backup stores in a region that is to be deleted.
-pub(crate) fn check_no_members(region: &str, members: &[AnchorResource]) -> Result<()> {
+pub fn check_no_members(region: &str, members: &[AnchorResource]) -> Result<()> {
     let names: Vec<String> = members.iter().map(|member| format!("{} `{}`", tags::kind_name(member.kind), member.name)).collect();
     if names.is_empty() {
         return Ok(());

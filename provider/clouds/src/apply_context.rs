@@ -40,17 +40,19 @@ impl<'a, T: 'a> ApplyContext<'a, T> {
 }
 
 /// The state as it grows, which the observer receives after each change.
-pub(crate) struct Progress<'a, T> {
+pub struct Progress<'a, T> {
     state: Mutex<T>,
     observer: &'a dyn StateObserver<T>,
 }
 
 impl<'a, T: Clone> Progress<'a, T> {
-    pub(crate) fn new(state: T, observer: &'a dyn StateObserver<T>) -> Self {
+    /// Starts with a state that the observer does not receive.
+    pub fn new(state: T, observer: &'a dyn StateObserver<T>) -> Self {
         Self { state: Mutex::new(state), observer }
     }
 
-    pub(crate) fn update(&self, change: impl FnOnce(&mut T)) {
+    /// Changes the state, and passes it to the observer.
+    pub fn update(&self, change: impl FnOnce(&mut T)) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         change(&mut state);
         let now = state.clone();

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use crate::Descriptor;
 
-/// A supported cloud. Each has a module in this crate.
+/// A supported cloud. Each has a module in this crate, and a crate that implements it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ProviderType {
     /// Amazon Web Services.

@@ -320,7 +320,7 @@ mod tests {
 
     #[test]
     fn documentation_lists_every_alias() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/index.md")).unwrap();
+        let page = std::fs::read_to_string(test_support::repository().join("docs/index.md")).unwrap();
         for (alias, name) in aws().region_aliases.iter().chain(aws().machine_type_aliases) {
             assert!(page.contains(&format!("| `{alias}` | `{name}` |")), "`{alias}` is not in docs/index.md as `{name}`");
         }

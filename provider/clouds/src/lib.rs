@@ -1,12 +1,15 @@
 //! One interface to several clouds.
 //!
-//! [`Cloud`] manages regions, clusters, machines and backup stores. [`aws`] and [`docker`] implement it. Every call converges
-//! and can be repeated after an interruption. This crate uses neither Terraform's protocol nor Talos' API: a machine boots a Talos
-//! image with the user data that it is given.
+//! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be repeated after an interruption.
+//! Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`] and [`docker`] have only what is known without a
+//! connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are for the implementations.
+//!
+//! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with the user data that it is given.
 
 mod anchor;
 mod apply_context;
 pub mod aws;
+pub mod backoff;
 mod backup;
 mod cloud;
 mod cloud_region;
@@ -19,14 +22,14 @@ mod group;
 mod integration;
 mod machine;
 mod objects;
-mod poll;
+pub mod poll;
 mod region;
-mod shared_read;
-mod tags;
+pub mod shared_read;
+pub mod tags;
 mod token_issuer;
 
-pub use anchor::{AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope};
-pub use apply_context::{ApplyContext, StateObserver};
+pub use anchor::{AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members};
+pub use apply_context::{ApplyContext, Progress, StateObserver};
 pub use backup::{BackupApi, BackupSpec, BackupState, ReplicaSpec, ReplicaState};
 pub use cloud::Cloud;
 pub use cloud_region::{CloudRegion, ProviderType};
@@ -36,7 +39,7 @@ pub use descriptor::{
     HealthCheckLimits, IngressLimits, Support, TagRules, TalosInstaller,
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
-pub use error::{Error, Result};
+pub use error::{Error, Result, list};
 pub use group::{Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement, Spot};
 pub use integration::{
     CloudController, InstanceProfile, IntegrationApi, IntegrationSpec, IntegrationState, Volume, VolumePolicy,
@@ -48,7 +51,7 @@ pub use machine::{
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use region::{
     DnsSpec, DnsState, ExistingNetwork, Failover, HealthCheckSpec, IngressState, NetworkCheck, NetworkProblem, NetworkSpec,
-    RegionApi, RegionSpec, RegionState, Subnet, Topology,
+    RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
 };
 pub use tags::PREFIX as TAG_PREFIX;
-pub use token_issuer::{TokenIssuer, TokenIssuerApi, TokenIssuerSpec, issuer_documents};
+pub use token_issuer::{DISCOVERY, KEYS, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, issuer_documents};

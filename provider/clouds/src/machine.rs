@@ -133,7 +133,7 @@ impl MachineRole {
     }
 
     /// Returns the role with this name.
-    pub(crate) fn from_name(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         [Self::ControlPlane, Self::Worker].into_iter().find(|role| role.as_str() == name)
     }
 }
@@ -184,7 +184,7 @@ pub struct MachineSpec {
 
 impl MachineSpec {
     /// Returns the name of the machine in its cluster, such as `general-2`.
-    pub(crate) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         machine_name(self.role, &self.pool, self.index)
     }
 }
@@ -250,7 +250,7 @@ impl Machine {
     }
 
     /// Describes a machine that is a copy of the one that its tags name.
-    pub(crate) fn as_copy(&self) -> MachineCopy {
+    pub fn as_copy(&self) -> MachineCopy {
         MachineCopy { id: self.id.clone(), node: self.name() }
     }
 }

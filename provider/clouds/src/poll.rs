@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use crate::{Error, Result};
 
 /// Paces the repeated checks of something that takes time, until a deadline.
-pub(crate) struct Poll {
+pub struct Poll {
     pause: Duration,
     longest: Duration,
     timeout: Duration,
@@ -16,12 +16,12 @@ pub(crate) struct Poll {
 
 impl Poll {
     /// Starts the timeout. Pauses grow up to `longest`.
-    pub(crate) fn new(timeout: Duration, longest: Duration) -> Self {
+    pub fn new(timeout: Duration, longest: Duration) -> Self {
         Self { pause: Duration::from_millis(200), longest, timeout, deadline: Instant::now() + timeout }
     }
 
     /// Sleeps until the next check. Returns `false` if the deadline has passed.
-    pub(crate) async fn pause(&mut self) -> bool {
+    pub async fn pause(&mut self) -> bool {
         if Instant::now() >= self.deadline {
             return false;
         }
@@ -31,7 +31,7 @@ impl Poll {
     }
 
     /// Sleeps until the next check, or fails with [`Error::Timeout`] if the deadline has passed.
-    pub(crate) async fn pause_or_timeout(&mut self, object: &str, awaited: &'static str) -> Result<()> {
+    pub async fn pause_or_timeout(&mut self, object: &str, awaited: &'static str) -> Result<()> {
         if self.pause().await {
             return Ok(());
         }

@@ -129,7 +129,7 @@ pub struct ExistingNetwork {
 }
 
 /// Returns the error of clouds that create the network of each region.
-pub(crate) fn existing_network_unsupported(id: &str) -> Error {
+pub fn existing_network_unsupported(id: &str) -> Error {
     Error::Unsupported { feature: format!("existing network `{id}`"), message: "set a CIDR block for a new network".to_owned() }
 }
 

@@ -16,7 +16,7 @@ type Request<T> = BoxFuture<'static, Result<Arc<T>>>;
 ///
 /// Callers that arrive while a read is in progress wait for its result. [`SharedRead::invalidate`] discards the result and also
 /// any read in progress, so nobody who writes and then reads gets old data.
-pub(crate) struct SharedRead<T> {
+pub struct SharedRead<T> {
     state: Arc<Mutex<State<T>>>,
 }
 
@@ -36,7 +36,7 @@ impl<T> Default for SharedRead<T> {
 
 impl<T: Send + Sync + 'static> SharedRead<T> {
     /// Returns the cached result if it is at most `max_age` old, and calls `read` otherwise.
-    pub(crate) async fn get<F, Fut>(&self, max_age: Duration, read: F) -> Result<Arc<T>>
+    pub async fn get<F, Fut>(&self, max_age: Duration, read: F) -> Result<Arc<T>>
     where
         F: FnOnce() -> Fut,
         Fut: Future<Output = Result<T>> + Send + 'static,
@@ -77,7 +77,7 @@ impl<T: Send + Sync + 'static> SharedRead<T> {
     }
 
     /// Discards the result after a write.
-    pub(crate) fn invalidate(&self) {
+    pub fn invalidate(&self) {
         let mut state = lock(&self.state);
         state.epoch += 1;
         state.cached = None;

@@ -5,45 +5,45 @@ use std::collections::BTreeMap;
 use crate::ResourceKind;
 
 /// Tags by key.
-pub(crate) type Tags = BTreeMap<String, String>;
+pub type Tags = BTreeMap<String, String>;
 
 /// Prefix of every tag key that the provider sets.
 pub const PREFIX: &str = "inferadb.com/";
 /// The provider's `environment`.
-pub(crate) const ENVIRONMENT: &str = "inferadb.com/environment";
+pub const ENVIRONMENT: &str = "inferadb.com/environment";
 /// Name of the InferaDB region.
-pub(crate) const REGION: &str = "inferadb.com/region";
+pub const REGION: &str = "inferadb.com/region";
 /// Kind of the resource. On anchors.
-pub(crate) const KIND: &str = "inferadb.com/kind";
+pub const KIND: &str = "inferadb.com/kind";
 /// Name of the resource. On anchors.
-pub(crate) const NAME: &str = "inferadb.com/name";
+pub const NAME: &str = "inferadb.com/name";
 /// Ownership ID. On anchors.
-pub(crate) const OWNERSHIP_ID: &str = "inferadb.com/claim";
+pub const OWNERSHIP_ID: &str = "inferadb.com/claim";
 /// Whether the resource was created completely: [`FINISHED`] or [`UNFINISHED`]. On anchors.
-pub(crate) const COMPLETION: &str = "inferadb.com/state";
+pub const COMPLETION: &str = "inferadb.com/state";
 /// Whether the resource must not be deleted. On anchors.
-pub(crate) const PROTECTED: &str = "inferadb.com/deletion-protection";
+pub const PROTECTED: &str = "inferadb.com/deletion-protection";
 /// Creation time in milliseconds since 1970, to prefer the older of two. On anchors.
-pub(crate) const CREATED: &str = "inferadb.com/created";
+pub const CREATED: &str = "inferadb.com/created";
 /// Name of the cluster. On all of its objects.
-pub(crate) const CLUSTER: &str = "inferadb.com/cluster";
+pub const CLUSTER: &str = "inferadb.com/cluster";
 /// Role in the cluster. On machines.
-pub(crate) const ROLE: &str = "inferadb.com/role";
+pub const ROLE: &str = "inferadb.com/role";
 /// Name of the worker pool. On machines.
-pub(crate) const POOL: &str = "inferadb.com/pool";
+pub const POOL: &str = "inferadb.com/pool";
 /// Index in the control plane or the pool. On machines.
-pub(crate) const INDEX: &str = "inferadb.com/index";
+pub const INDEX: &str = "inferadb.com/index";
 /// Fingerprint of the secrets and other values that cannot change after the machine has booted. On machines.
-pub(crate) const BUNDLE: &str = "inferadb.com/bundle";
+pub const BUNDLE: &str = "inferadb.com/bundle";
 /// ID of the machine that this one replaces, or on AWS its client token if EC2 no longer returns the ID. On machines.
-pub(crate) const REPLACES: &str = "inferadb.com/replaces";
+pub const REPLACES: &str = "inferadb.com/replaces";
 /// Value of [`COMPLETION`] once the resource was created completely.
-pub(crate) const FINISHED: &str = "finished";
+pub const FINISHED: &str = "finished";
 /// Value of [`COMPLETION`] until then.
-pub(crate) const UNFINISHED: &str = "unfinished";
+pub const UNFINISHED: &str = "unfinished";
 
 /// Returns the value of [`KIND`].
-pub(crate) const fn kind_name(kind: ResourceKind) -> &'static str {
+pub const fn kind_name(kind: ResourceKind) -> &'static str {
     match kind {
         ResourceKind::Region => "region",
         ResourceKind::Cluster => "cluster",

@@ -8,9 +8,9 @@ use serde_json::json;
 use crate::{ClusterRef, Error, Result};
 
 /// Path of the OpenID Connect discovery document below the URL of an issuer.
-pub(crate) const DISCOVERY: &str = ".well-known/openid-configuration";
+pub const DISCOVERY: &str = ".well-known/openid-configuration";
 /// Path of the keys, like on a Kubernetes API server.
-pub(crate) const KEYS: &str = "openid/v1/jwks";
+pub const KEYS: &str = "openid/v1/jwks";
 
 /// Manages the token issuers of clusters.
 #[async_trait]

@@ -1,7 +1,7 @@
 //! The provider's settings for each cloud, and connections with them.
 //!
-//! `aws` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block, and a line to each
-//! method of [`CloudSettings`].
+//! `aws` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block, a field to
+//! [`Connectors`], and a line to each method of [`CloudSettings`].
 
 mod aws;
 mod docker;
@@ -9,23 +9,41 @@ mod docker;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use clouds::aws::AwsSettings;
+use clouds::docker::DockerSettings;
 use clouds::{Cloud, CloudRegion, ProviderType};
+use futures_util::future::BoxFuture;
 use tf_provider::{Diagnostic, Value};
+
+use crate::diagnostics;
 
 pub(crate) use aws::Aws;
 pub(crate) use docker::Docker;
 
+/// Returns a client for a cloud region, with the cloud's settings.
+pub type Connector<Settings> = fn(&CloudRegion, Settings) -> BoxFuture<'_, clouds::Result<Arc<dyn Cloud>>>;
+
+/// The implementation of each cloud. `None` if the program was built without it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Connectors {
+    /// Connects to AWS.
+    pub aws: Option<Connector<AwsSettings>>,
+    /// Connects to a Docker engine.
+    pub docker: Option<Connector<DockerSettings>>,
+}
+
 /// The settings of each cloud. `None` if a value is still unknown.
 #[derive(Clone, Default)]
 pub(crate) struct CloudSettings {
-    aws: Option<clouds::aws::AwsSettings>,
-    docker: Option<clouds::docker::DockerSettings>,
+    connectors: Connectors,
+    aws: Option<AwsSettings>,
+    docker: Option<DockerSettings>,
 }
 
 impl CloudSettings {
     /// Reads the blocks of the provider configuration.
-    pub(crate) fn new(aws: &Value<Aws>, docker: &Value<Docker>) -> Result<Self, Diagnostic> {
-        Ok(Self { aws: aws::settings(aws)?, docker: docker::settings(docker) })
+    pub(crate) fn new(connectors: Connectors, aws: &Value<Aws>, docker: &Value<Docker>) -> Result<Self, Diagnostic> {
+        Ok(Self { connectors, aws: aws::settings(aws)?, docker: docker::settings(docker) })
     }
 
     /// Returns whether all settings of a cloud are known.
@@ -36,13 +54,23 @@ impl CloudSettings {
         }
     }
 
-    /// Connects to a region of a cloud.
-    pub(crate) async fn connect(&self, cloud_region: &CloudRegion) -> clouds::Result<Arc<dyn Cloud>> {
-        match cloud_region.provider_type {
-            ProviderType::Aws => clouds::aws::connect(&cloud_region.provider_region, self.aws.clone().unwrap_or_default()).await,
-            ProviderType::Docker => clouds::docker::connect(self.docker.clone().unwrap_or_default()).await,
-        }
+    /// Connects to a region of a cloud. `summary` is that of errors from the cloud.
+    pub(crate) async fn connect(&self, cloud_region: &CloudRegion, summary: &str) -> Result<Arc<dyn Cloud>, Diagnostic> {
+        let Connectors { aws, docker } = self.connectors;
+        let connecting = match cloud_region.provider_type {
+            ProviderType::Aws => aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default())),
+            ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
+        };
+        let connecting = connecting.ok_or_else(|| not_included(cloud_region.provider_type))?;
+        connecting.await.map_err(|error| diagnostics::read_error(summary, &error))
     }
+}
+
+fn not_included(cloud: ProviderType) -> Diagnostic {
+    Diagnostic::error(format!("This build of the provider does not support `{cloud}`")).detail(format!(
+        "It was built without the Cargo feature `{cloud}`. Nothing was changed. To use `provider_type = \"{cloud}\"`, build the \
+         provider with `--features {cloud}`, or without `--no-default-features`."
+    ))
 }
 
 /// Returns `None` if the value is unknown, and `Some(None)` if it is null.
@@ -66,4 +94,26 @@ fn paths(files: &Value<Vec<Value<String>>>) -> Option<Vec<PathBuf>> {
         paths.extend(optional(&file)?.map(PathBuf::from));
     }
     Some(paths)
+}
+
+#[cfg(test)]
+mod tests {
+    use clouds::Error;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn connects_only_to_the_clouds_of_the_build() {
+        let connectors = Connectors {
+            aws: None,
+            docker: Some(|_, _| Box::pin(async { Err(Error::Settings { setting: "host", message: "it is empty".to_owned() }) })),
+        };
+        let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null).unwrap();
+        let error = async |provider_type| {
+            let cloud_region = CloudRegion { provider_type, provider_region: "a".to_owned() };
+            settings.connect(&cloud_region, "Cannot connect").await.err().unwrap().to_string()
+        };
+        insta::assert_snapshot!(error(ProviderType::Aws).await, @r#"This build of the provider does not support `aws`: It was built without the Cargo feature `aws`. Nothing was changed. To use `provider_type = "aws"`, build the provider with `--features aws`, or without `--no-default-features`."#);
+        assert!(error(ProviderType::Docker).await.starts_with("Cannot connect: The setting `host` is invalid"));
+    }
 }

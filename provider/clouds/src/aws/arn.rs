@@ -6,19 +6,21 @@ type Validation = Result<(), String>;
 const AUTOSCALING_ROLES: &str = "role/aws-service-role/autoscaling.amazonaws.com/";
 
 /// The parts of `arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE` (IAM user guide, "Identify AWS resources with ARNs").
-pub(super) struct Arn<'a> {
-    pub(super) partition: &'a str,
+pub struct Arn<'a> {
+    /// Such as `aws` or `aws-cn`.
+    pub partition: &'a str,
     service: &'a str,
     /// Empty for global services, such as IAM.
     region: &'a str,
     /// `aws` for AWS managed policies.
     account: &'a str,
     /// Can contain colons.
-    resource: &'a str,
+    pub resource: &'a str,
 }
 
 impl<'a> Arn<'a> {
-    pub(super) fn parse(text: &'a str) -> Option<Self> {
+    /// Returns `None` if the text is not an ARN.
+    pub fn parse(text: &'a str) -> Option<Self> {
         match text.splitn(6, ':').collect::<Vec<_>>()[..] {
             ["arn", partition, service, region, account, resource] => {
                 Some(Self { partition, service, region, account, resource })

@@ -1,8 +1,6 @@
 //! What is known about AWS without connecting to it.
 
-use super::cluster::{MAX_NODES, MAX_RULES, NODE_RULES};
-use super::load_balancer::MAX_TARGETS;
-use super::region::INGRESS_PORTS;
+use super::controller::CLOUD_CONTROLLER;
 use crate::descriptor::{
     AccountIdFormat, ArchiveClass, Capabilities, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits, Support, TagRules,
     TalosInstaller,
@@ -14,6 +12,24 @@ pub(crate) const DISK_TYPE: &str = "gp3";
 /// Types of root disks. `io1` and `io2` need a number of IOPS, and nothing boots from `st1` and `sc1` (EBS user guide, "Amazon EBS
 /// volume types").
 pub(crate) const DISK_TYPES: &[&str] = &[DISK_TYPE, "gp2"];
+
+/// Maximum number of inbound rules in a security group.
+pub const MAX_RULES: usize = 60;
+/// Maximum number of security groups that let nodes reach the API. A load balancer can have five, and one is for the user's CIDR blocks.
+pub const MAX_NODE_GROUPS: usize = 4;
+/// Maximum number of nodes that need a rule.
+pub const MAX_NODES: usize = MAX_NODE_GROUPS * MAX_RULES;
+/// Number of rules for the nodes besides those for CIDR blocks: one for nodes, and two each for the API and ingress load balancers.
+pub const NODE_RULES: usize = 5;
+/// Default quota of targets. With cross-zone load balancing, it applies to the whole load balancer, and a machine in two target groups
+/// counts twice (Network Load Balancer user guide, "Quotas").
+const MAX_TARGETS: usize = 500;
+/// Number of ports of the ingress load balancer.
+pub const TARGETS_PER_WORKER: usize = 2;
+/// Name that the AWS console shows. It differs between the objects of a resource, and anyone may change it later.
+pub const DISPLAY_TAG: &str = "Name";
+/// End of the ARN of the service-linked role that Auto Scaling uses by default.
+pub const DEFAULT_GROUP_ROLE: &str = "role/aws-service-role/autoscaling.amazonaws.com/AWSServiceRoleForAutoScaling";
 
 const REGION_ALIASES: &[Alias] = &[("nyc1", "us-east-1"), ("sfo1", "us-west-1"), ("lon1", "eu-west-2")];
 
@@ -46,7 +62,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         max_count: 35,
         max_key_length: 127,
         max_value_length: 256,
-        reserved_keys: &[super::tags::DISPLAY],
+        reserved_keys: &[DISPLAY_TAG],
         reserved_prefixes: &["aws:"],
         symbols: Some("_.:/=+-@"),
     }),
@@ -63,7 +79,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     }),
     ingress: Some(IngressLimits {
         max_targets: MAX_TARGETS,
-        targets_per_worker: INGRESS_PORTS.len(),
+        targets_per_worker: TARGETS_PER_WORKER,
         quota: "Targets per Availability Zone per Network Load Balancer",
     }),
     health_checks: Some(HealthCheckLimits {
@@ -73,7 +89,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
                         publishes for the service `ROUTE53_HEALTHCHECKS`.",
     }),
     nat_address_quota: Some("EC2-VPC Elastic IPs"),
-    default_group_role: Some(super::cluster::groups::DEFAULT_ROLE),
+    default_group_role: Some(DEFAULT_GROUP_ROLE),
     archive: Some(ArchiveClass { name: "GLACIER_IR", minimum_days: 90 }),
     // With the extension `siderolabs/ecr-credential-provider`. Since v1.12, Sidero Labs builds its AMIs with this schematic
     // (`tools/cloud-image-uploader/options.go` in siderolabs/talos).
@@ -82,7 +98,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         official_schematic: "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b",
         official_extensions: &["siderolabs/ecr-credential-provider"],
     }),
-    cloud_controller: Some(super::integration::CLOUD_CONTROLLER),
+    cloud_controller: Some(CLOUD_CONTROLLER),
 };
 
 /// Regions of the partitions `aws`, `aws-us-gov`, `aws-cn` and `aws-eusc`, from botocore's `endpoints.json`.

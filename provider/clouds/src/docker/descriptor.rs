@@ -1,8 +1,12 @@
 //! What is known about Docker without connecting to an engine.
 
-use super::REGION;
 use crate::descriptor::{AccountIdFormat, Capabilities, Descriptor, Support, TagRules};
 use crate::{Alias, ProviderType};
+
+/// The only region. It stands for the whole engine.
+pub const REGION: &str = "local";
+/// Prefixes of the labels that Docker's tools set.
+pub const TOOL_PREFIXES: [&str; 2] = ["com.docker.", "desktop.docker."];
 
 const MACHINE_TYPE_ALIASES: &[Alias] = &[("small", "2cpu-2gib"), ("medium", "2cpu-4gib"), ("large", "4cpu-8gib")];
 
@@ -42,7 +46,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         max_key_length: usize::MAX,
         max_value_length: usize::MAX,
         reserved_keys: &[],
-        reserved_prefixes: &super::labels::TOOL_PREFIXES,
+        reserved_prefixes: &TOOL_PREFIXES,
         symbols: None,
     }),
     account_id_format: AccountIdFormat { description: "the ID of a Docker engine", is_valid: is_engine_id },

@@ -23,11 +23,13 @@ const LOAD_BALANCER_IMAGE: &str = "docker.io/library/haproxy:3.2-alpine";
 const BACKUP_IMAGE: &str = "docker.io/versity/versitygw:v1.8.0";
 
 impl DockerSettings {
-    pub(crate) fn load_balancer_image(&self) -> &str {
+    /// Returns the image of load balancers.
+    pub fn load_balancer_image(&self) -> &str {
         self.load_balancer_image.as_deref().unwrap_or(LOAD_BALANCER_IMAGE)
     }
 
-    pub(crate) fn backup_image(&self) -> &str {
+    /// Returns the image of backup stores.
+    pub fn backup_image(&self) -> &str {
         self.backup_image.as_deref().unwrap_or(BACKUP_IMAGE)
     }
 }

@@ -1,0 +1,18 @@
+//! The program `terraform-provider-inferadb`: the provider, and the clouds that its Cargo features select.
+
+use std::process::ExitCode;
+
+use terraform_provider_inferadb::Connectors;
+
+fn main() -> ExitCode {
+    terraform_provider_inferadb::run(Connectors {
+        #[cfg(feature = "aws")]
+        aws: Some(|cloud_region, settings| Box::pin(clouds_aws::connect(&cloud_region.provider_region, settings))),
+        #[cfg(not(feature = "aws"))]
+        aws: None,
+        #[cfg(feature = "docker")]
+        docker: Some(|_, settings| Box::pin(clouds_docker::connect(settings))),
+        #[cfg(not(feature = "docker"))]
+        docker: None,
+    })
+}

@@ -1,0 +1,74 @@
+//! The IAM role that S3 assumes for replication.
+
+use clouds::Result;
+use serde_json::json;
+
+use crate::client::Aws;
+use crate::iam_role::{self, RoleSpec};
+use crate::naming;
+use crate::tags::{self, Tags};
+
+/// Name of the role's only policy.
+const POLICY: &str = "replicate";
+
+/// Returns the name of the role, which is unique in the account and has at most 64 characters.
+pub(crate) fn role_name(source: &str) -> String {
+    format!("inferadb-replication-{}", naming::digest(&["replication", source], 16))
+}
+
+/// Creates or updates the role. Returns its ARN.
+pub(crate) async fn ensure_role(aws: &Aws, source: &str, permissions_boundary: Option<&str>, all: &Tags) -> Result<String> {
+    let name = role_name(source);
+    if let Some(existing) = iam_role::find(aws, &name).await? {
+        iam_role::update(aws, &existing, permissions_boundary, &tags::user_tags(all)).await?;
+        return Ok(existing.arn);
+    }
+    let spec = RoleSpec {
+        name: &name,
+        service: "s3.amazonaws.com",
+        description: format!("Replicates bucket {source}"),
+        permissions_boundary,
+        tags: all,
+    };
+    Ok(iam_role::ensure(aws, &spec).await?.arn)
+}
+
+/// Returns the permissions boundary of the role.
+pub(crate) async fn read_boundary(aws: &Aws, source: &str) -> Result<Option<String>> {
+    let role = iam_role::find(aws, &role_name(source)).await?;
+    Ok(role.as_ref().and_then(iam_role::permissions_boundary).map(str::to_owned))
+}
+
+/// Allows the role to replicate to these buckets.
+pub(crate) async fn write_policy(aws: &Aws, source: &str, replicas: &[&str]) -> Result<()> {
+    let partition = &aws.identity().await?.partition;
+    let arn = |bucket: &str| format!("arn:{partition}:s3:::{bucket}");
+    // From S3's user guide, for a source and a destination with the same owner.
+    let policy = json!({
+        "Version": "2012-10-17",
+        "Statement": [
+            {
+                "Effect": "Allow",
+                "Action": ["s3:GetReplicationConfiguration", "s3:ListBucket"],
+                "Resource": arn(source),
+            },
+            {
+                "Effect": "Allow",
+                "Action": ["s3:GetObjectVersionForReplication", "s3:GetObjectVersionAcl", "s3:GetObjectVersionTagging"],
+                "Resource": format!("{}/*", arn(source)),
+            },
+            {
+                "Effect": "Allow",
+                "Action": ["s3:ReplicateObject", "s3:ReplicateDelete", "s3:ReplicateTags"],
+                "Resource": replicas.iter().map(|replica| format!("{}/*", arn(replica))).collect::<Vec<_>>(),
+            },
+        ],
+    })
+    .to_string();
+    iam_role::put_policy(aws, &role_name(source), POLICY, &policy).await
+}
+
+/// Deletes the role with its policy.
+pub(crate) async fn delete_role(aws: &Aws, source: &str) -> Result<()> {
+    iam_role::delete(aws, &role_name(source), POLICY).await
+}

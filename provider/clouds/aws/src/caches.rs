@@ -1,0 +1,87 @@
+//! What a client remembers between calls.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use aws_sdk_ec2::types::{Instance, InternetGateway, RouteTable, SecurityGroup, Subnet, Vpc};
+use aws_sdk_elasticloadbalancingv2::types::{LoadBalancer, TargetGroup};
+use clouds::shared_read::SharedRead;
+use clouds::{MachineType, VcpuQuota};
+use tokio::sync::{Mutex, OnceCell};
+
+use super::concurrency::Api;
+
+/// Owner of the credentials.
+#[derive(Clone, Debug)]
+pub(crate) struct Identity {
+    pub(crate) account: String,
+    /// Second part of an ARN: `aws`, `aws-cn`, `aws-us-gov`, …
+    pub(crate) partition: String,
+}
+
+/// Answers that do not change, and lists that other callers share.
+#[derive(Default)]
+pub(crate) struct Caches {
+    pub(crate) identity: OnceCell<Identity>,
+    pub(crate) zones: OnceCell<Vec<String>>,
+    pub(crate) machine_types: Mutex<HashMap<String, Option<MachineType>>>,
+    /// Root device names by image ID.
+    pub(crate) root_devices: Mutex<HashMap<String, String>>,
+    /// Held while the tags of a bucket are read and written back.
+    pub(crate) bucket_tags_lock: Mutex<()>,
+    /// Locks by image name. Each is held while the image is uploaded.
+    pub(crate) disk_image_locks: Mutex<HashMap<String, Arc<Mutex<()>>>>,
+    pub(crate) vpcs: SharedRead<Vec<Vpc>>,
+    pub(crate) security_groups: SharedRead<Vec<SecurityGroup>>,
+    pub(crate) subnets: SharedRead<Vec<Subnet>>,
+    pub(crate) all_subnets: SharedRead<Vec<Subnet>>,
+    pub(crate) internet_gateways: SharedRead<Vec<InternetGateway>>,
+    pub(crate) route_tables: SharedRead<Vec<RouteTable>>,
+    pub(crate) all_route_tables: SharedRead<Vec<RouteTable>>,
+    pub(crate) instances: SharedRead<Vec<Instance>>,
+    /// Instances that fail a status check, and since when.
+    pub(crate) impaired: SharedRead<BTreeMap<String, SystemTime>>,
+    pub(crate) launch_templates: SharedRead<Vec<aws_sdk_ec2::types::LaunchTemplate>>,
+    pub(crate) auto_scaling_groups: SharedRead<Vec<aws_sdk_autoscaling::types::AutoScalingGroup>>,
+    pub(crate) load_balancers: SharedRead<Vec<LoadBalancer>>,
+    pub(crate) target_groups: SharedRead<Vec<TargetGroup>>,
+    /// ARNs of the account's OIDC providers.
+    pub(crate) oidc_providers: SharedRead<Vec<String>>,
+    /// Names of the account's instance profiles that have a role.
+    pub(crate) instance_profiles: SharedRead<Vec<String>>,
+    pub(crate) on_demand_quota: SharedRead<Option<VcpuQuota>>,
+    pub(crate) spot_quota: SharedRead<Option<VcpuQuota>>,
+}
+
+impl Caches {
+    /// Invalidates the lists that a write to this service may have changed.
+    pub(crate) fn invalidate(&self, api: Api) {
+        match api {
+            Api::AutoScaling => self.auto_scaling_groups.invalidate(),
+            Api::Ec2 => {
+                self.launch_templates.invalidate();
+                self.vpcs.invalidate();
+                self.security_groups.invalidate();
+                self.subnets.invalidate();
+                self.all_subnets.invalidate();
+                self.internet_gateways.invalidate();
+                self.route_tables.invalidate();
+                self.all_route_tables.invalidate();
+                self.instances.invalidate();
+                self.impaired.invalidate();
+                self.on_demand_quota.invalidate();
+                self.spot_quota.invalidate();
+            }
+            Api::Elb => {
+                self.load_balancers.invalidate();
+                self.target_groups.invalidate();
+            }
+            Api::Iam => {
+                self.oidc_providers.invalidate();
+                self.instance_profiles.invalidate();
+            }
+            Api::Ebs | Api::Route53 | Api::S3 | Api::ServiceQuotas | Api::Sts => {}
+        }
+    }
+}

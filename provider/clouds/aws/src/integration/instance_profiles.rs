@@ -1,0 +1,164 @@
+//! Instance profiles for the nodes of a cluster. Each has a role of the same name.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use aws_sdk_iam::types::InstanceProfile;
+use clouds::{IntegrationState, MachineRole, Result};
+
+use crate::call::Api;
+use crate::client::Aws;
+use crate::failure::ignore_not_found;
+use crate::iam_role::{self, RoleSpec};
+use crate::inventory::pages;
+use crate::tags::{self, Tags};
+
+/// Name of a role's only policy.
+const POLICY: &str = "kubernetes";
+/// Maximum page size of IAM.
+const PAGE: i32 = 1000;
+
+/// Returns what nodes may do. All can pull images from ECR. Control-plane nodes can also make the calls in `pkg/providers/v1` of
+/// kubernetes/cloud-provider-aws (v1.36.1 and its branch for v1.37), except those for routes and Fargate, and those that Elastic Load Balancing makes for them. They can
+/// change only objects with the cluster's tag.
+fn policy(role: MachineRole, partition: &str, cluster_tag: &str) -> String {
+    let policy = match role {
+        MachineRole::ControlPlane => include_str!("control-plane-policy.json"),
+        MachineRole::Worker => include_str!("worker-policy.json"),
+    };
+    policy.replace("${PARTITION}", partition).replace("${CLUSTER_TAG}", cluster_tag)
+}
+
+fn describe(name: &str) -> String {
+    format!("instance profile `{name}`")
+}
+
+/// Creates or updates the profile for the machines with a role.
+pub(super) async fn ensure(
+    aws: &Aws,
+    state: &IntegrationState,
+    role: MachineRole,
+    permissions_boundary: Option<&str>,
+    all: &Tags,
+    user: &Tags,
+) -> Result<()> {
+    let client = &aws.clients().iam;
+    let name = state.profile(role).name.as_str();
+    let ensure_role = async {
+        if let Some(existing) = iam_role::find(aws, name).await? {
+            iam_role::update(aws, &existing, permissions_boundary, user).await?;
+        } else {
+            let description = format!("Role of the {} nodes of cluster {}", role.as_str(), state.cluster_id);
+            let spec = RoleSpec { name, service: "ec2.amazonaws.com", description, permissions_boundary, tags: all };
+            iam_role::ensure(aws, &spec).await?;
+        }
+        iam_role::put_policy(aws, name, POLICY, &policy(role, &aws.identity().await?.partition, &state.cluster_tag)).await
+    };
+    let ((), has_role) = tokio::try_join!(ensure_role, ensure_profile(aws, name, all, user))?;
+    if has_role {
+        return Ok(());
+    }
+    let added = aws
+        .call(Api::Iam, "iam:AddRoleToInstanceProfile", describe(name))
+        .retry_not_found()
+        .send(|| client.add_role_to_instance_profile().instance_profile_name(name).role_name(name).send())
+        .await;
+    match added {
+        // A profile has at most one role. An earlier attempt has added it.
+        Err(failure) if !failure.is(&["LimitExceeded"]) => Err(failure.into()),
+        _ => Ok(()),
+    }
+}
+
+async fn find(aws: &Aws, name: &str) -> Result<Option<InstanceProfile>> {
+    let client = &aws.clients().iam;
+    let call = aws.call(Api::Iam, "iam:GetInstanceProfile", describe(name));
+    let response = call.send(|| client.get_instance_profile().instance_profile_name(name).send()).await;
+    Ok(ignore_not_found(response)?.and_then(|response| response.instance_profile))
+}
+
+/// Creates a profile, or updates its tags. Returns whether it has a role.
+async fn ensure_profile(aws: &Aws, name: &str, all: &Tags, user: &Tags) -> Result<bool> {
+    let client = &aws.clients().iam;
+    let Some(existing) = find(aws, name).await? else {
+        let created = aws
+            .call(Api::Iam, "iam:CreateInstanceProfile", describe(name))
+            .send(|| client.create_instance_profile().instance_profile_name(name).set_tags(Some(tags::iam(all))).send())
+            .await;
+        return match created {
+            Err(failure) if !failure.is(&["EntityAlreadyExists"]) => Err(failure.into()),
+            _ => Ok(false),
+        };
+    };
+    let (set, removed) = tags::difference(&tags::from_iam(existing.tags()), user);
+    if !removed.is_empty() {
+        aws.call(Api::Iam, "iam:UntagInstanceProfile", describe(name))
+            .send(|| client.untag_instance_profile().instance_profile_name(name).set_tag_keys(Some(removed.clone())).send())
+            .await?;
+    }
+    if !set.is_empty() {
+        aws.call(Api::Iam, "iam:TagInstanceProfile", describe(name))
+            .send(|| client.tag_instance_profile().instance_profile_name(name).set_tags(Some(tags::iam(&set))).send())
+            .await?;
+    }
+    Ok(!existing.roles().is_empty())
+}
+
+/// Deletes a profile and its role.
+pub(super) async fn delete(aws: &Aws, name: &str) -> Result<()> {
+    let client = &aws.clients().iam;
+    let removed = aws
+        .call(Api::Iam, "iam:RemoveRoleFromInstanceProfile", describe(name))
+        .send(|| client.remove_role_from_instance_profile().instance_profile_name(name).role_name(name).send())
+        .await;
+    ignore_not_found(removed)?;
+    let delete_profile = async {
+        let call = aws.call(Api::Iam, "iam:DeleteInstanceProfile", describe(name)).retry_codes(&["DeleteConflict"]);
+        ignore_not_found(call.send(|| client.delete_instance_profile().instance_profile_name(name).send()).await)
+    };
+    tokio::try_join!(delete_profile, iam_role::delete_with_all_policies(aws, name, POLICY)).map(drop)
+}
+
+/// Lists the names of the account's profiles that have a role.
+pub(super) async fn usable(aws: &Aws, max_age: Duration) -> Result<Arc<Vec<String>>> {
+    let shared = aws.clone();
+    let list = || async move {
+        let client = &shared.clients().iam;
+        let profiles = pages(
+            &shared,
+            Api::Iam,
+            "iam:ListInstanceProfiles",
+            "the instance profiles",
+            |marker| client.list_instance_profiles().max_items(PAGE).set_marker(marker).send(),
+            |page| (page.instance_profiles, page.marker),
+        );
+        let usable = profiles.await?.into_iter().filter(|profile| !profile.roles().is_empty());
+        Ok(usable.map(|profile| profile.instance_profile_name).collect())
+    };
+    aws.caches().instance_profiles.get(max_age, list).await
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    /// Pods with host networking have the role of their node, and user data contains the cluster's secrets.
+    #[test]
+    fn nodes_can_neither_read_user_data_nor_change_objects_of_others() {
+        for role in [MachineRole::ControlPlane, MachineRole::Worker] {
+            let text = policy(role, "aws", "kubernetes.io/cluster/demo");
+            assert!(!text.contains("${"), "{text}");
+            let policy: Value = serde_json::from_str(&text).unwrap();
+            for statement in policy["Statement"].as_array().unwrap() {
+                let is_limited = statement["Condition"].is_object() || statement["Resource"] != "*";
+                for action in statement["Action"].as_array().unwrap().iter().filter_map(Value::as_str) {
+                    let name = action.split_once(':').unwrap().1;
+                    assert!(!["*", "InstanceAttribute", "LaunchTemplate"].iter().any(|part| name.contains(part)), "{action}");
+                    assert!(is_limited || ["Describe", "Get", "Batch"].iter().any(|verb| name.starts_with(verb)), "{action}");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! Amazon Web Services.
+//!
+//! A region is a VPC with a subnet per zone, an ingress network load balancer and a Route 53 record. A cluster is a security
+//! group, an API network load balancer and EC2 instances. A backup store is an S3 bucket with a replica.
+//!
+//! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom: [`anchors`], [`inventory`], [`call`]
+//! and [`client`].
+//!
+//! A repeated call must not create duplicates. What prevents them depends on the object:
+//! - Load balancers, target groups and roles have unique names with a hash of the anchor's ID. Names of security groups are unique in
+//!   the VPC, those of buckets worldwide.
+//! - Subnets have a unique CIDR block.
+//! - Instances have a client token, health checks a caller reference.
+//! - AMIs, Auto Scaling groups and launch templates have a unique name.
+//! - VPCs, internet gateways, route tables and Elastic IP addresses have nothing of the kind. Their duplicates are deleted.
+//! - NAT gateways and VPC endpoints are looked up in their subnet or VPC first.
+
+mod anchors;
+mod backup;
+mod bucket;
+mod bucket_content;
+mod caches;
+mod call;
+mod client;
+mod cluster;
+mod concurrency;
+mod failure;
+mod iam_role;
+mod identity;
+mod integration;
+mod inventory;
+mod load_balancer;
+mod missing_credentials;
+mod naming;
+mod objects;
+mod region;
+mod s3_endpoint;
+mod sdk;
+mod security_group;
+mod tags;
+mod token_issuer;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use async_trait::async_trait;
+use clouds::aws::AwsSettings;
+use clouds::{
+    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
+    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec,
+    ExistingNetwork, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType, NetworkCheck, ObjectApi, OwnershipId,
+    Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
+    Topology, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
+};
+use zeroize::Zeroizing;
+
+use self::client::Aws;
+use self::inventory::CACHED;
+
+/// Returns a client for a region of AWS. Its first call gets the credentials.
+///
+/// # Errors
+///
+/// [`clouds::Error::Settings`] if a setting is invalid.
+pub async fn connect(provider_region: &str, settings: AwsSettings) -> Result<Arc<dyn Cloud>> {
+    Ok(Arc::new(Aws::connect(provider_region, settings).await?))
+}
+
+#[async_trait]
+impl Cloud for Aws {
+    fn cloud_region(&self) -> &CloudRegion {
+        Aws::cloud_region(self)
+    }
+
+    async fn account(&self) -> Result<String> {
+        Ok(self.identity().await?.account.clone())
+    }
+}
+
+#[async_trait]
+impl AnchorApi for Aws {
+    async fn anchors(&self, kind: ResourceKind) -> Result<Vec<AnchorResource>> {
+        match kind {
+            ResourceKind::Region => anchors::regions(self, CACHED).await,
+            ResourceKind::Cluster => anchors::clusters(self, CACHED).await,
+            ResourceKind::Backup => anchors::backups(self).await,
+        }
+    }
+
+    async fn anchor(&self, kind: ResourceKind, id: &str) -> Result<Option<AnchorResource>> {
+        anchors::find(self, kind, id, CACHED).await
+    }
+
+    async fn tag_anchor(&self, anchor: &AnchorResource, tag: &AnchorTag) -> Result<()> {
+        anchors::set_tag(self, anchor, tag).await
+    }
+}
+
+#[async_trait]
+impl RegionApi for Aws {
+    async fn zones(&self) -> Result<Vec<String>> {
+        self.caches().zones.get_or_try_init(|| region::zones(self)).await.cloned()
+    }
+
+    async fn networks(&self) -> Result<Vec<(String, ipnet::Ipv4Net)>> {
+        region::cidr_blocks(self).await
+    }
+
+    async fn check_network(&self, network: &ExistingNetwork, topology: Topology) -> Result<NetworkCheck> {
+        region::check(self, network, topology, CACHED).await
+    }
+
+    async fn free_subnet_addresses(&self, region: &AnchorResource) -> Result<BTreeMap<String, usize>> {
+        region::free_subnet_addresses(self, region, CACHED).await
+    }
+
+    async fn firewall_rule_quota(&self) -> Result<Option<usize>> {
+        cluster::quota::of_rules(self).await
+    }
+
+    async fn free_nat_addresses(&self) -> Result<Option<usize>> {
+        region::free_addresses(self).await
+    }
+
+    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
+        region::hosted_zone(self, zone).await.map(drop)
+    }
+
+    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+        Box::pin(region::apply(self, spec, cx)).await
+    }
+
+    async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>> {
+        region::read(self, anchor_id, CACHED).await
+    }
+
+    async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
+        region::delete(self, anchor_id, ownership_id).await
+    }
+}
+
+#[async_trait]
+impl ClusterApi for Aws {
+    async fn apply_cluster(&self, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+        Box::pin(cluster::apply(self, spec, cx)).await
+    }
+
+    async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
+        cluster::read(self, anchor_id, CACHED).await
+    }
+
+    async fn import_details(&self, cluster: &ClusterState, region: &RegionState) -> Result<ClusterImport> {
+        cluster::import::read(self, cluster, region, CACHED).await
+    }
+
+    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, volumes: VolumePolicy) -> Result<()> {
+        Box::pin(cluster::delete(self, anchor_id, ownership_id, volumes)).await
+    }
+
+    async fn set_targets(&self, target_group_ids: &[String], machine_ids: &[String]) -> Result<()> {
+        load_balancer::set_targets(self, target_group_ids, machine_ids).await
+    }
+
+    async fn healthy_targets(&self, target_group_id: &str) -> Result<Vec<String>> {
+        load_balancer::healthy(self, target_group_id).await
+    }
+
+    async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[std::net::Ipv4Addr]) -> Result<()> {
+        cluster::allow_nodes(self, cluster, addresses).await
+    }
+
+    async fn allow_ingress(&self, cluster: &ClusterState, region: &RegionState, allow: bool) -> Result<()> {
+        cluster::allow_ingress(self, cluster, region, allow).await
+    }
+}
+
+#[async_trait]
+impl IntegrationApi for Aws {
+    async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
+        integration::record_previous_issuer(self, &cluster.anchor_id, url).await
+    }
+
+    async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
+        integration::volumes::list(self, cluster_id).await
+    }
+}
+
+#[async_trait]
+impl TokenIssuerApi for Aws {
+    async fn allows_public_buckets(&self) -> Result<bool> {
+        token_issuer::allows_public_buckets(self).await
+    }
+
+    async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+        Box::pin(token_issuer::apply(self, cluster, spec)).await
+    }
+}
+
+#[async_trait]
+impl MachineApi for Aws {
+    async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
+        cluster::machine_types::machine_type(self, name).await
+    }
+
+    async fn vcpu_quota(&self, machine_type: &str, pricing: Pricing) -> Result<Option<VcpuQuota>> {
+        cluster::quota::of_machine_type(self, machine_type, pricing).await
+    }
+
+    async fn image(&self, talos_version: &str, architecture: &str, image_id: Option<&str>) -> Result<Image> {
+        cluster::images::image(self, talos_version, architecture, image_id).await
+    }
+
+    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
+        cluster::user_data::compress(user_data).map(drop)
+    }
+
+    async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
+        cluster::machines::list(self, cluster_anchor_id, CACHED).await
+    }
+
+    async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
+        cluster::health::impaired(self, CACHED).await.map(|impaired| BTreeMap::clone(&impaired))
+    }
+
+    async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
+        cluster::machines::create(self, cluster, spec).await
+    }
+
+    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        cluster::user_data::read(self, machine_id).await
+    }
+
+    async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
+        cluster::machines::tag(self, machine_id, key, value).await
+    }
+
+    async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool> {
+        cluster::disks::change(self, machine_id, disk).await
+    }
+
+    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
+        cluster::machines::terminate(self, machine_ids).await
+    }
+}
+
+#[async_trait]
+impl DiskImageApi for Aws {
+    async fn upload_image(&self, cluster: &ClusterRef, spec: &DiskImageSpec, source: &dyn DiskImageSource) -> Result<Image> {
+        cluster::disk_images::ensure(self, cluster, spec, source).await
+    }
+
+    async fn uploaded_images(&self, cluster: &ClusterRef) -> Result<Vec<String>> {
+        cluster::disk_images::list(self, &cluster.scope, &cluster.name).await
+    }
+
+    async fn delete_unused_images(&self, cluster: &ClusterRef) -> Result<()> {
+        cluster::disk_images::delete_unused(self, cluster).await
+    }
+}
+
+#[async_trait]
+impl ObjectApi for Aws {
+    async fn bucket(&self, name: &str) -> Result<Box<dyn Bucket>> {
+        Ok(Box::new(objects::find(self, name).await?))
+    }
+}
+
+#[async_trait]
+impl BackupApi for Aws {
+    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+        backup::apply(self, spec, cx).await
+    }
+
+    async fn read_backup(&self, anchor_id: &str) -> Result<Option<BackupState>> {
+        backup::read(self, anchor_id).await
+    }
+
+    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
+        backup::delete(self, anchor_id, ownership_id, force).await
+    }
+}

@@ -1,0 +1,117 @@
+//! Target groups of load balancers.
+
+use std::time::Duration;
+
+use aws_sdk_elasticloadbalancingv2::types::{ProtocolEnum, TargetGroup, TargetGroupAttribute, TargetTypeEnum};
+use clouds::{AnchorResource, Result};
+
+use crate::call::Api;
+use crate::client::Aws;
+use crate::failure::{ignore_not_found, is_gone};
+use crate::inventory::FRESH;
+use crate::naming;
+use crate::tags::{self, Tags};
+
+/// Seconds between health checks.
+const CHECK_INTERVAL: i32 = 10;
+/// Timeout of a health check in seconds.
+const CHECK_TIMEOUT: i32 = 5;
+/// Number of consecutive results that change a target's status.
+const CHECK_THRESHOLD: i32 = 2;
+/// Seconds that connections to a deregistered target may last. The default of 300 would delay every replacement.
+const DEREGISTRATION_DELAY: &str = "30";
+/// Attribute that starts each connection with a PROXY protocol header, also those of health checks.
+const PROXY_PROTOCOL: &str = "proxy_protocol_v2.enabled";
+
+/// A port of the load balancer and the port of its targets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Port {
+    pub(crate) listener: u16,
+    pub(crate) target: u16,
+    /// Port that health checks connect to. Defaults to `target`.
+    pub(crate) health_check: Option<u16>,
+    /// Whether targets get the address of the client in a PROXY protocol header.
+    pub(crate) proxy_protocol: bool,
+}
+
+/// Returns the name of the target group for a port. `prefix` makes it readable.
+pub(crate) fn target_group_name(prefix: &str, port: Port, anchor: &AnchorResource) -> String {
+    naming::load_balancer(prefix, &port.target.to_string(), &anchor.id)
+}
+
+pub(crate) async fn target_group_by_name(aws: &Aws, name: &str, max_age: Duration) -> Result<Option<TargetGroup>> {
+    Ok(aws.target_groups(max_age).await?.iter().find(|group| group.target_group_name() == Some(name)).cloned())
+}
+
+/// Creates the target group, or finds it. Returns its ARN.
+///
+/// The health check is a TCP connection, because Talos responds to an unauthenticated `/readyz` with 401.
+pub(crate) async fn ensure_target_group(aws: &Aws, name: &str, port: Port, vpc: &str, tags: &Tags) -> Result<String> {
+    let client = &aws.clients().elb;
+    let object = format!("target group `{name}`");
+    let health_check_port = port.health_check.map_or_else(|| "traffic-port".to_owned(), |port| port.to_string());
+    let arn = if let Some(group) = target_group_by_name(aws, name, FRESH).await? {
+        let arn = group.target_group_arn().unwrap_or_default().to_owned();
+        if group.health_check_port() != Some(health_check_port.as_str()) {
+            aws.call(Api::Elb, "elasticloadbalancing:ModifyTargetGroup", object.as_str())
+                .send(|| client.modify_target_group().target_group_arn(&arn).health_check_port(&health_check_port).send())
+                .await?;
+        }
+        arn
+    } else {
+        let created = aws
+            .call(Api::Elb, "elasticloadbalancing:CreateTargetGroup", object.as_str())
+            .retry_not_found()
+            .retry_codes(&["InvalidVpc", "ValidationError"])
+            .send(|| {
+                client
+                    .create_target_group()
+                    .name(name)
+                    .protocol(ProtocolEnum::Tcp)
+                    .port(port.target.into())
+                    .vpc_id(vpc)
+                    .target_type(TargetTypeEnum::Instance)
+                    .health_check_protocol(ProtocolEnum::Tcp)
+                    .health_check_enabled(true)
+                    .health_check_port(&health_check_port)
+                    .health_check_interval_seconds(CHECK_INTERVAL)
+                    .health_check_timeout_seconds(CHECK_TIMEOUT)
+                    .healthy_threshold_count(CHECK_THRESHOLD)
+                    .unhealthy_threshold_count(CHECK_THRESHOLD)
+                    .set_tags(Some(tags::elb(tags)))
+                    .send()
+            })
+            .await?;
+        created.target_groups().first().and_then(|group| group.target_group_arn()).unwrap_or_default().to_owned()
+    };
+    // If client addresses were preserved, a node could not reach itself through the load balancer.
+    let attributes = [
+        ("preserve_client_ip.enabled", "false"),
+        ("deregistration_delay.timeout_seconds", DEREGISTRATION_DELAY),
+        (PROXY_PROTOCOL, if port.proxy_protocol { "true" } else { "false" }),
+    ];
+    let attributes: Vec<TargetGroupAttribute> =
+        attributes.iter().map(|(key, value)| TargetGroupAttribute::builder().key(*key).value(*value).build()).collect();
+    aws.call(Api::Elb, "elasticloadbalancing:ModifyTargetGroupAttributes", object)
+        .retry_not_found()
+        .send(|| client.modify_target_group_attributes().target_group_arn(&arn).set_attributes(Some(attributes.clone())).send())
+        .await?;
+    Ok(arn)
+}
+
+/// Returns whether a target group sends the PROXY protocol, or `None` if it does not exist.
+pub(crate) async fn sends_proxy_protocol(aws: &Aws, arn: &str) -> Result<Option<bool>> {
+    let client = &aws.clients().elb;
+    let call = aws.call(Api::Elb, "elasticloadbalancing:DescribeTargetGroupAttributes", format!("target group `{arn}`"));
+    let response = ignore_not_found(call.send(|| client.describe_target_group_attributes().target_group_arn(arn).send()).await)?;
+    let is_enabled =
+        |attribute: &TargetGroupAttribute| attribute.key() == Some(PROXY_PROTOCOL) && attribute.value() == Some("true");
+    Ok(response.map(|response| response.attributes().iter().any(is_enabled)))
+}
+
+/// Deletes a target group. Returns `false` while a load balancer still uses it.
+pub(crate) async fn delete_target_group(aws: &Aws, arn: &str) -> Result<bool> {
+    let client = &aws.clients().elb;
+    let call = aws.call(Api::Elb, "elasticloadbalancing:DeleteTargetGroup", format!("target group `{arn}`"));
+    is_gone(call.send(|| client.delete_target_group().target_group_arn(arn).send()).await)
+}

@@ -1,0 +1,127 @@
+//! Targets of target groups.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use aws_sdk_elasticloadbalancingv2::types::{TargetDescription, TargetHealthDescription, TargetHealthStateEnum};
+use clouds::{Error, Result};
+use futures_util::future::{try_join, try_join_all};
+
+use crate::call::{Api, Poll};
+use crate::client::Aws;
+use crate::cluster::groups::GROUP;
+use crate::inventory::FRESH;
+
+/// Timeout for draining: the deregistration delay, plus time for AWS to notice.
+const DRAIN_TIMEOUT: Duration = Duration::from_mins(2);
+
+/// Makes these machines the only targets of each group, besides those that Auto Scaling registers.
+pub(crate) async fn set_targets(aws: &Aws, groups: &[String], machines: &[String]) -> Result<()> {
+    try_join_all(groups.iter().map(|group| set_group_targets(aws, group, machines))).await?;
+    Ok(())
+}
+
+async fn set_group_targets(aws: &Aws, group: &str, machines: &[String]) -> Result<()> {
+    let client = &aws.clients().elb;
+    let object = format!("the targets of `{group}`");
+    let health = aws
+        .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", object.as_str())
+        .retry_not_found()
+        .send(|| client.describe_target_health().target_group_arn(group).send())
+        .await?;
+    let desired: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
+    let health = without_groups(aws, health.target_health_descriptions(), &desired).await?;
+    let actual: BTreeSet<&str> = health.iter().copied().filter(|target| !is_draining(target)).filter_map(target_id).collect();
+    let targets = |ids: Vec<&str>| -> Vec<TargetDescription> {
+        ids.into_iter().map(|id| TargetDescription::builder().id(id).build()).collect()
+    };
+    let missing = targets(desired.difference(&actual).copied().collect());
+    let surplus = targets(actual.difference(&desired).copied().collect());
+    let register = async {
+        if !missing.is_empty() {
+            aws.call(Api::Elb, "elasticloadbalancing:RegisterTargets", object.as_str())
+                // ELB rejects a machine that has just started.
+                .retry_not_found()
+                .retry_codes(&["InvalidTarget"])
+                .send(|| client.register_targets().target_group_arn(group).set_targets(Some(missing.clone())).send())
+                .await?;
+        }
+        Ok::<_, Error>(())
+    };
+    let deregister = async {
+        if !surplus.is_empty() {
+            let deleted = aws
+                .call(Api::Elb, "elasticloadbalancing:DeregisterTargets", object.as_str())
+                .send(|| client.deregister_targets().target_group_arn(group).set_targets(Some(surplus.clone())).send())
+                .await;
+            match deleted {
+                Err(failure) if !failure.is(&["InvalidTarget"]) => return Err(Error::from(failure)),
+                _ => {}
+            }
+        }
+        Ok(())
+    };
+    try_join(register, deregister).await?;
+    // Includes targets that an earlier attempt deregistered. The caller may terminate all of them next.
+    let deregistered: BTreeSet<&str> = health.iter().copied().filter_map(target_id).filter(|id| !desired.contains(id)).collect();
+    if deregistered.is_empty() { Ok(()) } else { wait_drained(aws, group, &deregistered).await }
+}
+
+fn target_id(target: &TargetHealthDescription) -> Option<&str> {
+    target.target()?.id()
+}
+
+/// Returns the targets that no Auto Scaling group has launched.
+async fn without_groups<'t>(
+    aws: &Aws,
+    targets: &'t [TargetHealthDescription],
+    desired: &BTreeSet<&str>,
+) -> Result<Vec<&'t TargetHealthDescription>> {
+    if targets.iter().filter_map(target_id).all(|id| desired.contains(id)) {
+        return Ok(targets.iter().collect());
+    }
+    let instances = aws.instances(FRESH).await?;
+    let launched = instances.iter().filter(|instance| instance.tags().iter().any(|tag| tag.key() == Some(GROUP)));
+    let launched: BTreeSet<&str> = launched.filter_map(aws_sdk_ec2::types::Instance::instance_id).collect();
+    Ok(targets.iter().filter(|target| target_id(target).is_none_or(|id| !launched.contains(id))).collect())
+}
+
+/// Returns the IDs of the healthy machines in a target group.
+pub(crate) async fn healthy(aws: &Aws, group: &str) -> Result<Vec<String>> {
+    let client = &aws.clients().elb;
+    let health = aws
+        .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", format!("the targets of `{group}`"))
+        .send(|| client.describe_target_health().target_group_arn(group).send())
+        .await?;
+    let is_healthy = |target: &&TargetHealthDescription| {
+        target.target_health().and_then(|health| health.state()) == Some(&TargetHealthStateEnum::Healthy)
+    };
+    let healthy = health.target_health_descriptions().iter().filter(is_healthy);
+    Ok(healthy.filter_map(|target| target.target()?.id().map(str::to_owned)).collect())
+}
+
+fn is_draining(target: &TargetHealthDescription) -> bool {
+    target.target_health().and_then(|health| health.state()) == Some(&TargetHealthStateEnum::Draining)
+}
+
+/// Waits until deregistered targets are drained. Until then, the load balancer still sends them traffic.
+async fn wait_drained(aws: &Aws, group: &str, deregistered: &BTreeSet<&str>) -> Result<()> {
+    let client = &aws.clients().elb;
+    let mut poll = Poll::new(DRAIN_TIMEOUT, Duration::from_secs(5));
+    loop {
+        let health = aws
+            .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", format!("the targets of `{group}`"))
+            .send(|| client.describe_target_health().target_group_arn(group).send())
+            .await?;
+        let is_deregistered = |target: &&TargetHealthDescription| {
+            target.target().and_then(|target| target.id()).is_some_and(|id| deregistered.contains(id))
+        };
+        if !health.target_health_descriptions().iter().any(|target| is_deregistered(&target)) {
+            return Ok(());
+        }
+        if !poll.pause().await {
+            tracing::warn!(group, "targets are still draining; continuing");
+            return Ok(());
+        }
+    }
+}

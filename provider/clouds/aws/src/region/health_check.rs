@@ -1,0 +1,201 @@
+//! The health check of a region's DNS record.
+//!
+//! It checks the name of the load balancer. With the record's own name, Route 53 would check the secondary once the primary has
+//! failed over (Route 53 API reference, `HealthCheckConfig$FullyQualifiedDomainName`). Route 53 sends that name as SNI and Host
+//! header, so the workload must serve the path for any host.
+
+use aws_sdk_route53::operation::change_tags_for_resource::builders::ChangeTagsForResourceFluentBuilder;
+use aws_sdk_route53::types::{HealthCheck, HealthCheckConfig, HealthCheckType, TagResourceType};
+use clouds::{AnchorResource, Error, HealthCheckSpec, RegionSpec, Result};
+
+use crate::call::Api;
+use crate::client::Aws;
+use crate::inventory::pages;
+use crate::naming::{self, normalize_domain};
+use crate::tags::{self, Tags};
+
+/// Port of HTTPS.
+const HTTPS: i32 = 443;
+/// Maximum number of tags on a health check, and in one `ChangeTagsForResource`.
+const MAX_TAGS: usize = 10;
+/// Maximum number of caller references to try. Route 53 never accepts the reference of a deleted health check again.
+const MAX_REFERENCES: u32 = 20;
+
+/// Returns the start of the caller references of a region's health checks.
+fn reference_prefix(anchor: &AnchorResource) -> String {
+    format!("inferadb-{}-", anchor.id)
+}
+
+/// Lists the health checks of a region.
+pub(crate) async fn list(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<HealthCheck>> {
+    let client = &aws.clients().route53;
+    let checks = pages(
+        aws,
+        Api::Route53,
+        "route53:ListHealthChecks",
+        "the health checks",
+        |marker| client.list_health_checks().max_items(100).set_marker(marker).send(),
+        |page| (page.health_checks, page.next_marker),
+    )
+    .await?;
+    let prefix = reference_prefix(anchor);
+    Ok(checks.into_iter().filter(|check| check.caller_reference().starts_with(&prefix)).collect())
+}
+
+/// Creates or updates the health check. Returns its ID. The interval cannot be changed, so another interval needs a new health
+/// check.
+pub(crate) async fn ensure(
+    aws: &Aws,
+    region: &RegionSpec,
+    anchor: &AnchorResource,
+    spec: &HealthCheckSpec,
+    address: &str,
+) -> Result<String> {
+    let interval = i32::from(spec.request_interval);
+    let existing = list(aws, anchor).await?;
+    let usable = existing
+        .iter()
+        .find(|check| check.health_check_config().is_some_and(|config| config.request_interval() == Some(interval)));
+    let client = &aws.clients().route53;
+    let object = format!("the health check of region `{}`", region.scope.region);
+    let id = if let Some(check) = usable {
+        let id = check.id().to_owned();
+        if !check.health_check_config().is_some_and(|config| has_settings(config, spec, address)) {
+            aws.call(Api::Route53, "route53:UpdateHealthCheck", object.as_str())
+                .send(|| {
+                    client
+                        .update_health_check()
+                        .health_check_id(&id)
+                        .fully_qualified_domain_name(address)
+                        .port(HTTPS)
+                        .resource_path(&spec.path)
+                        .failure_threshold(spec.failure_threshold.into())
+                        .enable_sni(true)
+                        .send()
+                })
+                .await?;
+        }
+        id
+    } else {
+        create(aws, anchor, spec, address, &object).await?
+    };
+    // Route 53 does not accept tags on creation.
+    let desired = desired_tags(region);
+    let actual = read_tags(aws, &id, &object).await?;
+    let set: Tags =
+        desired.iter().filter(|(key, value)| actual.get(*key) != Some(value)).map(|(k, v)| (k.clone(), v.clone())).collect();
+    let removed: Vec<String> = actual.keys().filter(|key| !desired.contains_key(*key)).cloned().collect();
+    // Remove tags first, because of the limit.
+    if !removed.is_empty() {
+        change_tags(aws, &id, &object, |request| request.set_remove_tag_keys(Some(removed.clone()))).await?;
+    }
+    if !set.is_empty() {
+        change_tags(aws, &id, &object, |request| request.set_add_tags(Some(tags::route53(&set)))).await?;
+    }
+    Ok(id)
+}
+
+/// Returns the provider's tags, and as many of the user's as fit.
+fn desired_tags(spec: &RegionSpec) -> Tags {
+    let mut all = tags::common(&spec.scope, &naming::region_name(&spec.scope), &Tags::new());
+    all.insert(tags::NAME.to_owned(), spec.scope.region.clone());
+    for (key, value) in &spec.tags {
+        if all.len() < MAX_TAGS {
+            all.entry(key.clone()).or_insert_with(|| value.clone());
+        }
+    }
+    all
+}
+
+async fn read_tags(aws: &Aws, id: &str, object: &str) -> Result<Tags> {
+    let client = &aws.clients().route53;
+    let answer = aws
+        .call(Api::Route53, "route53:ListTagsForResource", object)
+        .retry_not_found()
+        .send(|| client.list_tags_for_resource().resource_type(TagResourceType::Healthcheck).resource_id(id).send())
+        .await?;
+    let tags = answer.resource_tag_set().map(aws_sdk_route53::types::ResourceTagSet::tags).unwrap_or_default();
+    Ok(tags.iter().map(|tag| (tag.key().unwrap_or_default().to_owned(), tag.value().unwrap_or_default().to_owned())).collect())
+}
+
+async fn change_tags(
+    aws: &Aws,
+    id: &str,
+    object: &str,
+    change: impl Fn(ChangeTagsForResourceFluentBuilder) -> ChangeTagsForResourceFluentBuilder + Send + Sync,
+) -> Result<()> {
+    let client = &aws.clients().route53;
+    aws.call(Api::Route53, "route53:ChangeTagsForResource", object)
+        .retry_not_found()
+        .send(|| {
+            let request = client.change_tags_for_resource().resource_type(TagResourceType::Healthcheck).resource_id(id);
+            change(request).send()
+        })
+        .await?;
+    Ok(())
+}
+
+fn has_settings(config: &HealthCheckConfig, wanted: &HealthCheckSpec, address: &str) -> bool {
+    config.fully_qualified_domain_name().map(normalize_domain) == Some(normalize_domain(address))
+        && config.resource_path() == Some(wanted.path.as_str())
+        && config.failure_threshold() == Some(wanted.failure_threshold.into())
+        && config.port() == Some(HTTPS)
+        && config.enable_sni() == Some(true)
+}
+
+async fn create(aws: &Aws, anchor: &AnchorResource, wanted: &HealthCheckSpec, address: &str, object: &str) -> Result<String> {
+    let client = &aws.clients().route53;
+    let config = HealthCheckConfig::builder()
+        .r#type(HealthCheckType::Https)
+        .fully_qualified_domain_name(address)
+        .port(HTTPS)
+        .resource_path(&wanted.path)
+        .failure_threshold(wanted.failure_threshold.into())
+        .request_interval(wanted.request_interval.into())
+        .enable_sni(true)
+        .build()
+        .map_err(|error| Error::Api {
+            operation: "route53:CreateHealthCheck",
+            object: object.to_owned(),
+            code: String::new(),
+            message: error.to_string(),
+        })?;
+    let settings = [wanted.path.as_str(), &wanted.failure_threshold.to_string(), &wanted.request_interval.to_string(), address];
+    let hash = naming::digest(&settings, 12);
+    let mut last_failure = None;
+    for attempt in 0..MAX_REFERENCES {
+        let reference = format!("{}{hash}-{attempt}", reference_prefix(anchor));
+        let created = aws
+            .call(Api::Route53, "route53:CreateHealthCheck", object)
+            .send(|| client.create_health_check().caller_reference(&reference).health_check_config(config.clone()).send())
+            .await;
+        match created {
+            Ok(answer) => return Ok(answer.health_check().map(|check| check.id().to_owned()).unwrap_or_default()),
+            // The reference belongs to a deleted health check.
+            Err(failure) if failure.is(&["HealthCheckAlreadyExists"]) => last_failure = Some(failure),
+            Err(failure) => return Err(failure.into()),
+        }
+    }
+    Err(last_failure.map_or_else(
+        || Error::Api {
+            operation: "route53:CreateHealthCheck",
+            object: object.to_owned(),
+            code: String::new(),
+            message: "no caller reference was tried".to_owned(),
+        },
+        Into::into,
+    ))
+}
+
+/// Deletes a health check.
+pub(crate) async fn delete(aws: &Aws, id: &str) -> Result<()> {
+    let client = &aws.clients().route53;
+    let deleted = aws
+        .call(Api::Route53, "route53:DeleteHealthCheck", format!("health check `{id}`"))
+        .send(|| client.delete_health_check().health_check_id(id).send())
+        .await;
+    match deleted {
+        Err(failure) if !failure.is_not_found() => Err(failure.into()),
+        _ => Ok(()),
+    }
+}

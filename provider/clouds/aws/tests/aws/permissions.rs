@@ -1,0 +1,90 @@
+//! Compares the IAM policies in the documentation with the AWS calls in the sources.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde_json::Value;
+
+/// A call that needs no permission.
+const ALWAYS_ALLOWED: &str = "sts:GetCallerIdentity";
+
+/// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
+const MAX_CHARACTERS: usize = 6144;
+
+/// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing a role to S3, the key of encrypted objects,
+/// and what `CreateLoadBalancer` needs (Elastic Load Balancing user guide, "Elastic Load Balancing API permissions", and
+/// automat-it/terraform-aws-eks-auxiliary#54).
+const IMPLICIT: [&str; 10] = [
+    "s3:DeleteObjectVersion",
+    "s3:TagResource",
+    "iam:TagRole",
+    "iam:PassRole",
+    "kms:Decrypt",
+    "kms:GenerateDataKey",
+    "iam:CreateServiceLinkedRole",
+    "ec2:DescribeAccountAttributes",
+    "ec2:DescribeAddresses",
+    "ec2:GetSecurityGroupsForVpc",
+];
+
+/// Collects the IAM actions of the calls in the sources, without tests and without policies for others.
+fn called() -> BTreeSet<String> {
+    let mut operations = BTreeSet::new();
+    collect(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &mut operations);
+    operations
+}
+
+fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
+    for entry in std::fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            collect(&path, operations);
+            continue;
+        }
+        if path.extension().is_none_or(|extension| extension != "rs") {
+            continue;
+        }
+        let text = std::fs::read_to_string(path).unwrap();
+        let code = text.split("#[cfg(test)]").next().unwrap_or_default();
+        for line in code.lines().filter(|line| !line.contains("\"Action\":")) {
+            operations.extend(line.split('"').skip(1).step_by(2).filter(|literal| is_operation(literal)).map(str::to_owned));
+        }
+    }
+}
+
+fn is_operation(literal: &str) -> bool {
+    let Some((service, name)) = literal.split_once(':') else { return false };
+    ["autoscaling", "ebs", "ec2", "elasticloadbalancing", "iam", "route53", "s3", "servicequotas", "sts"].contains(&service)
+        && name.starts_with(|c: char| c.is_ascii_uppercase())
+        && name.chars().all(|c| c.is_ascii_alphanumeric())
+}
+
+fn required() -> BTreeSet<String> {
+    let mut required = called();
+    required.remove(ALWAYS_ALLOWED);
+    required.extend(IMPLICIT.map(str::to_owned));
+    required
+}
+
+#[test]
+fn documented_policy_matches_the_calls() {
+    let page = test_support::repository().join("docs/guides/aws-permissions.md");
+    let page = std::fs::read_to_string(page).unwrap();
+    let policies = page.split("```json").skip(1).filter_map(|rest| rest.split("```").next());
+    let policies: Vec<Value> = policies.map(|policy| serde_json::from_str(policy).expect("a policy")).collect();
+    for policy in &policies {
+        assert!(policy.to_string().len() <= MAX_CHARACTERS, "IAM refuses this policy, because it is too long: {policy}");
+    }
+    let allowed: BTreeSet<String> = policies
+        .iter()
+        .flat_map(|policy| policy["Statement"].as_array().unwrap())
+        .flat_map(|statement| statement["Action"].as_array().unwrap())
+        .map(|action| action.as_str().unwrap().to_owned())
+        .collect();
+    let required = required();
+    assert!(required.len() > 90, "too few calls were found: {required:?}");
+    let missing: Vec<_> = required.difference(&allowed).collect();
+    let unused: Vec<_> = allowed.difference(&required).collect();
+    assert!(missing.is_empty(), "docs/guides/aws-permissions.md does not allow {missing:?}: add them");
+    assert!(unused.is_empty(), "docs/guides/aws-permissions.md allows {unused:?}, which nothing calls: remove them");
+}

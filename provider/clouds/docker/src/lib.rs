@@ -1,0 +1,233 @@
+//! Docker as a cloud: clusters of real Talos nodes in containers, for example on a laptop.
+//!
+//! A region is a bridge network and an ingress load balancer. A cluster is an API load balancer and a container per node. A
+//! backup store is an S3 gateway with a volume. Public ports are published on the loopback address, or on all addresses of a remote
+//! host. Containers reach each other at fixed addresses in the network.
+//!
+//! Start reading in [`region`], [`cluster`] and [`backup`]. They use, from top to bottom: [`anchors`], [`containers`],
+//! [`inventory`] and [`client`].
+//!
+//! Unique names of containers and volumes, and unique CIDR blocks of networks, prevent duplicates.
+
+mod anchors;
+mod archive;
+mod backup;
+mod caches;
+mod client;
+mod cluster;
+mod containers;
+mod endpoint;
+mod engine;
+mod failure;
+mod images;
+mod inventory;
+mod labels;
+mod load_balancer;
+mod machine_types;
+mod naming;
+mod network_bindings;
+mod region;
+mod tag_volumes;
+mod volumes;
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use clouds::docker::{DockerSettings, REGION};
+use clouds::{
+    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
+    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, Error, Image, IntegrationApi, Machine,
+    MachineApi, MachineSpec, MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
+    TokenIssuerApi, UserDataTooLarge, VolumePolicy,
+};
+use ipnet::Ipv4Net;
+use zeroize::Zeroizing;
+
+use self::client::Docker;
+use self::cluster::{machine_container, machines};
+use self::inventory::CACHED;
+
+/// The only zone.
+const ZONE: &str = "local";
+/// There is no firewall for published ports.
+const ANYWHERE: Ipv4Net = Ipv4Net::new_assert(Ipv4Addr::UNSPECIFIED, 0);
+
+/// Returns a client for a Docker engine. Its first call connects.
+///
+/// # Errors
+///
+/// [`Error::Settings`] if a setting is invalid.
+pub async fn connect(settings: DockerSettings) -> Result<Arc<dyn Cloud>> {
+    Ok(Arc::new(Docker::connect(settings).await?))
+}
+
+#[async_trait]
+impl Cloud for Docker {
+    fn cloud_region(&self) -> &CloudRegion {
+        Docker::cloud_region(self)
+    }
+
+    /// Returns the ID of the engine.
+    async fn account(&self) -> Result<String> {
+        Ok(self.engine().facts().await?.id.clone())
+    }
+}
+
+#[async_trait]
+impl AnchorApi for Docker {
+    async fn anchors(&self, kind: ResourceKind) -> Result<Vec<AnchorResource>> {
+        anchors::list(self, kind, CACHED).await
+    }
+
+    async fn tag_anchor(&self, anchor: &AnchorResource, tag: &AnchorTag) -> Result<()> {
+        anchors::set_tag(self, anchor, tag).await
+    }
+}
+
+#[async_trait]
+impl RegionApi for Docker {
+    async fn zones(&self) -> Result<Vec<String>> {
+        Ok(vec![ZONE.to_owned()])
+    }
+
+    async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>> {
+        let networks = Docker::networks(self, CACHED).await?;
+        let ranges = networks.iter().flat_map(|network| network.cidrs.iter().map(|range| (network.id.clone(), *range)));
+        Ok(ranges.collect())
+    }
+
+    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
+        Err(region::no_dns(zone))
+    }
+
+    async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
+        region::apply(self, spec, cx).await
+    }
+
+    async fn read_region(&self, anchor_id: &str) -> Result<Option<RegionState>> {
+        region::read(self, anchor_id, CACHED).await
+    }
+
+    async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()> {
+        region::delete(self, anchor_id, ownership_id).await
+    }
+}
+
+#[async_trait]
+impl ClusterApi for Docker {
+    async fn apply_cluster(&self, spec: &ClusterSpec, cx: &ApplyContext<'_, ClusterState>) -> Result<ClusterState> {
+        cluster::apply(self, spec, cx).await
+    }
+
+    async fn read_cluster(&self, anchor_id: &str) -> Result<Option<ClusterState>> {
+        cluster::read(self, anchor_id, CACHED).await
+    }
+
+    async fn import_details(&self, cluster: &ClusterState, region: &RegionState) -> Result<ClusterImport> {
+        cluster::import_details(self, cluster, region).await
+    }
+
+    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, _: VolumePolicy) -> Result<()> {
+        cluster::delete(self, anchor_id, ownership_id).await
+    }
+
+    async fn set_targets(&self, target_group_ids: &[String], machine_ids: &[String]) -> Result<()> {
+        load_balancer::set_machines(self, target_group_ids, machine_ids).await
+    }
+
+    /// All containers in a network can reach each other.
+    async fn allow_ingress(&self, _: &ClusterState, _: &RegionState, _: bool) -> Result<()> {
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl MachineApi for Docker {
+    async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
+        machine_types::machine_type(self, name).await
+    }
+
+    async fn shared_memory_mib(&self) -> Result<Option<u64>> {
+        Ok(Some(self.engine().facts().await?.memory_mib))
+    }
+
+    async fn image(&self, talos_version: &str, architecture: &str, image_id: Option<&str>) -> Result<Image> {
+        images::talos_image(self, talos_version, architecture, image_id).await
+    }
+
+    async fn check_kubernetes(&self, minor: u16) -> Result<()> {
+        self.engine().facts().await?.check_kubernetes(minor)
+    }
+
+    async fn fetch_image(&self, image_id: &str) -> Result<()> {
+        images::pull_once(self, image_id).await
+    }
+
+    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
+        machine_container::check_user_data(user_data)
+    }
+
+    async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
+        machines::list(self, cluster_anchor_id, CACHED).await
+    }
+
+    async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
+        Box::pin(machines::create(self, cluster, spec)).await
+    }
+
+    async fn rebuild_machine(&self, cluster: &ClusterRef, machine_id: &str, spec: &MachineSpec) -> Result<Machine> {
+        Box::pin(machines::rebuild(self, cluster, machine_id, spec)).await
+    }
+
+    async fn restart_machine(&self, machine_id: &str) -> Result<()> {
+        containers::restart(self, machine_id).await
+    }
+
+    async fn watch_machines(&self, machine_ids: &[String]) -> Error {
+        machines::watch(self, machine_ids).await
+    }
+
+    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        machines::user_data(self, machine_id).await
+    }
+
+    async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
+        machines::tag(self, machine_id, key, value).await
+    }
+
+    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
+        cluster::terminate(self, machine_ids).await
+    }
+}
+
+impl DiskImageApi for Docker {}
+
+impl clouds::GroupApi for Docker {}
+
+impl IntegrationApi for Docker {}
+
+impl TokenIssuerApi for Docker {}
+
+#[async_trait]
+impl ObjectApi for Docker {
+    async fn bucket(&self, name: &str) -> Result<Box<dyn Bucket>> {
+        let message = "backup stores on Docker have no encryption".to_owned();
+        Err(Error::Unsupported { feature: format!("storing secrets in bucket `{name}`"), message })
+    }
+}
+
+#[async_trait]
+impl BackupApi for Docker {
+    async fn apply_backup(&self, spec: &BackupSpec, cx: &ApplyContext<'_, BackupState>) -> Result<BackupState> {
+        backup::apply(self, spec, cx).await
+    }
+
+    async fn read_backup(&self, anchor_id: &str) -> Result<Option<BackupState>> {
+        backup::read(self, anchor_id, CACHED).await
+    }
+
+    async fn delete_backup(&self, anchor_id: &str, ownership_id: &OwnershipId, force: bool) -> Result<()> {
+        backup::delete(self, anchor_id, ownership_id, force).await
+    }
+}

@@ -1,0 +1,132 @@
+//! Checks that Cargo compiles the AWS SDK only where it is needed, and only once. These tests compile nothing.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::Command;
+
+/// A package as Cargo compiles it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Unit {
+    /// Whether a build script or a macro uses it. Cargo selects the features of those separately.
+    is_for_build: bool,
+    name: String,
+    version: String,
+}
+
+type Features = BTreeMap<Unit, BTreeSet<String>>;
+
+/// What Cargo compiles for a selection of packages.
+#[derive(Default)]
+struct Graph {
+    features: Features,
+    dependencies: BTreeMap<Unit, Vec<Unit>>,
+}
+
+impl Graph {
+    /// Includes tests, unless the arguments have `--edges no-dev`.
+    fn of(arguments: &str) -> Self {
+        let output = Command::new(env!("CARGO"))
+            .current_dir(test_support::repository())
+            // Without `--target`, Cargo merges units that are for the build with others.
+            .args(["tree", "--locked", "--target", "host-tuple", "--color", "never", "--charset", "ascii", "--format", "{p}|{f}"])
+            .args(arguments.split(' '))
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "`cargo tree {arguments}` failed: {}", String::from_utf8_lossy(&output.stderr));
+        let mut graph = Self::default();
+        // The units above the current line, and whether their dependencies from here on are for the build.
+        let mut parents: Vec<(Unit, bool)> = Vec::new();
+        for line in String::from_utf8(output.stdout).unwrap().lines().filter(|line| !line.is_empty()) {
+            let entry = line.trim_start_matches(['|', '`', '-', ' ']);
+            let depth = (line.len() - entry.len()) / 4;
+            let Some((package, features)) = entry.trim_end_matches(" (*)").rsplit_once('|') else {
+                parents[depth].1 = parents[depth].0.is_for_build || entry == "[build-dependencies]";
+                continue;
+            };
+            parents.truncate(depth);
+            let words: Vec<&str> = package.split(' ').collect();
+            let is_for_build = words.contains(&"(proc-macro)") || parents.last().is_some_and(|parent| parent.1);
+            let unit = Unit { is_for_build, name: words[0].to_owned(), version: words[1].trim_start_matches('v').to_owned() };
+            if let Some((parent, _)) = parents.last() {
+                graph.dependencies.entry(parent.clone()).or_default().push(unit.clone());
+            }
+            graph.features.insert(unit.clone(), features.split_terminator(',').map(str::to_owned).collect());
+            parents.push((unit, is_for_build));
+        }
+        graph
+    }
+
+    fn contains(&self, name: &str) -> bool {
+        self.features.keys().any(|unit| unit.name == name)
+    }
+
+    /// Returns the features of the SDK and of everything that it depends on.
+    fn sdk(&self) -> Features {
+        let is_sdk = |unit: &&Unit| unit.name.starts_with("aws-sdk-") || unit.name == "aws-config";
+        let mut pending: Vec<&Unit> = self.features.keys().filter(is_sdk).collect();
+        let mut features = Features::new();
+        while let Some(unit) = pending.pop() {
+            if features.insert(unit.clone(), self.features[unit].clone()).is_none() {
+                pending.extend(self.dependencies.get(unit).into_iter().flatten());
+            }
+        }
+        features
+    }
+}
+
+/// Returns the entries of a manifest that add the features of `all` to `selected`.
+fn missing_entries(all: &Features, selected: &Features) -> Vec<String> {
+    let entries = selected.iter().filter_map(|(unit, features)| {
+        let missing: Vec<&String> = all[unit].difference(features).collect();
+        let Unit { is_for_build, name, version } = unit;
+        let section = if *is_for_build { "build-dependencies" } else { "dependencies" };
+        let entry =
+            format!("[{section}] {name} = {{ version = \"{version}\", default-features = false, features = {missing:?} }}");
+        (!missing.is_empty()).then_some(entry)
+    });
+    entries.collect()
+}
+
+#[test]
+fn the_sdk_has_the_same_features_in_every_selection() {
+    let all = Graph::of("--workspace").sdk();
+    assert!(all.keys().any(|unit| unit.name == "tokio"), "the dependencies of the SDK were not found");
+    for selection in [
+        "-p clouds-aws --edges no-dev",
+        "-p clouds-aws",
+        "-p terraform-provider-inferadb --edges no-dev",
+        "-p terraform-provider-inferadb",
+        "--workspace --edges no-dev",
+    ] {
+        let selected = Graph::of(selection).sdk();
+        assert!(
+            selected == all,
+            "Cargo would compile the AWS SDK again for `{selection}`. Add these lines to provider/clouds/aws/Cargo.toml, or their \
+             features to the existing lines:\n{}",
+            missing_entries(&all, &selected).join("\n")
+        );
+    }
+}
+
+#[test]
+fn only_the_program_depends_on_a_cloud() {
+    let others = Graph::of("--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-docker");
+    for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
+        assert!(others.contains(name), "`{name}` was not checked");
+    }
+    for name in ["clouds-aws", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard"] {
+        assert!(!others.contains(name), "another crate depends on `{name}`. Find it with `cargo tree --workspace -i {name}`.");
+    }
+}
+
+#[test]
+fn features_select_the_clouds_of_the_program() {
+    let clouds = |arguments: &str| {
+        let graph = Graph::of(&format!("-p terraform-provider-inferadb{arguments}"));
+        (!graph.sdk().is_empty(), graph.contains("bollard"))
+    };
+    assert_eq!(clouds(""), (true, true));
+    assert_eq!(clouds(" --no-default-features --features aws"), (true, false));
+    assert_eq!(clouds(" --no-default-features --features docker"), (false, true));
+}

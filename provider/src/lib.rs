@@ -1,0 +1,57 @@
+//! The Terraform provider `inferadb`: regions, Talos clusters and FoundationDB backup stores.
+//!
+//! | module | content |
+//! | --- | --- |
+//! | `provider` | the provider block and the list of resources: start reading here |
+//! | `region`, `cluster`, `backup` | the resources, each with its schema in `model` |
+//! | `credentials`, `cli` | short-lived credentials for clusters, as ephemeral resources and as commands for people |
+//! | `provider_data`, `planned_resources` | what the resources share during a run: settings, connections and plans |
+//! | `cloud_settings`, `capabilities` | settings for each cloud, and features that a cloud does not support |
+//! | `ownership` | how a resource finds its cloud resources, adopts them, and leaves those of others alone |
+//! | `deletion_protection` | the attribute of that name, which is also a tag in the cloud |
+//! | `diagnostics` | cloud errors as users see them |
+//! | `firewall` | CIDR blocks that a firewall allows, and warnings about its limits |
+//! | `ids`, `names`, `cidr`, `tags`, `values` | formats and conversions |
+//!
+//! The `clouds` crate is the interface to the clouds, and the program in `provider/bin` passes their implementations to [`run`]. The `talos` crate generates machine configs and controls nodes.
+
+mod backup;
+mod capabilities;
+mod cidr;
+mod cli;
+mod cloud_settings;
+mod cluster;
+mod credentials;
+mod deletion_protection;
+mod diagnostics;
+mod firewall;
+mod ids;
+mod names;
+mod ownership;
+mod planned_resources;
+mod provider;
+mod provider_data;
+mod region;
+mod tags;
+mod values;
+
+use std::process::ExitCode;
+
+pub use cloud_settings::{Connector, Connectors};
+
+/// In debug builds, the deeply nested futures of the cloud SDKs overflow the default stack of 2 MiB.
+const THREAD_STACK: usize = 16 << 20;
+
+/// Serves Terraform, or runs the command in the program's arguments.
+pub fn run(connectors: Connectors) -> ExitCode {
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().thread_stack_size(THREAD_STACK).build();
+    match runtime {
+        // On a thread of the runtime, because the main thread has a smaller stack.
+        Ok(runtime) if cli::is_requested() => {
+            runtime.block_on(async { tokio::spawn(cli::run(connectors)).await.unwrap_or(ExitCode::FAILURE) })
+        }
+        Ok(runtime) => runtime.block_on(tf_provider::serve(provider::Inferadb { connectors })),
+        // Terraform reports that the plugin did not start.
+        Err(_) => ExitCode::FAILURE,
+    }
+}
