@@ -4,8 +4,6 @@
 //! | --- | --- | --- |
 //! | region | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME` | `ENVIRONMENT/NAME`, if the name stands for a cloud region |
 //! | cluster, backup store | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME` | `ENVIRONMENT/REGION_NAME/NAME`, if the region's name stands for a cloud region |
-//!
-//! In old states, the `id` of clusters and backup stores has the short form. Only messages use it.
 
 use std::fmt;
 use std::str::FromStr;

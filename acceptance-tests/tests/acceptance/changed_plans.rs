@@ -157,8 +157,6 @@ async fn renews_credentials_that_expire_soon() {
     let workspace = world.workspace(Kind::Terraform, &with_credentials(small(&world)));
     workspace.apply().await.unwrap().succeeds();
     let before = cluster(&workspace).await;
-    // Like the configuration of a cluster whose credentials an earlier version has stored by default.
-    workspace.write("main.tf", &small(&world).hcl()).unwrap();
 
     // The state as it is a day before the kubeconfig expires.
     let path = workspace.path().join("terraform.tfstate");

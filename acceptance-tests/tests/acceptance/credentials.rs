@@ -72,6 +72,29 @@ async fn credentials_are_signed_by_the_clusters_cas() {
     world.assert_empty().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform and Python"]
+async fn credentials_leave_the_state_if_the_setting_is_unknown_in_the_plan() {
+    let world = World::start().await;
+    let configuration = |extra: &str| {
+        Configuration::cluster(world.cidr())
+            .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra.to_owned()))
+    };
+    let workspace = world.workspace(Kind::Terraform, &configuration("credentials_in_state = true"));
+    workspace.apply().await.unwrap().succeeds();
+    assert!(workspace.attributes("inferadb_cluster.demo").await.unwrap()["kubeconfig"].is_string());
+
+    workspace.write("stored.tf", "resource \"terraform_data\" \"stored\" {\n  input = false\n}\n").unwrap();
+    workspace.write("main.tf", &configuration("credentials_in_state = terraform_data.stored.output").hcl()).unwrap();
+    workspace.apply().await.unwrap().succeeds();
+    let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
+    assert_eq!((&cluster["kubeconfig"], &cluster["talosconfig"]), (&Json::Null, &Json::Null));
+    workspace.write("main.tf", &configuration("").hcl()).unwrap();
+    workspace.plan().await.unwrap().is_empty_plan();
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
+}
+
 /// Returns a client with the credentials of one talosconfig and the CA of another.
 fn client(credentials: &Json, trusted: &Json, node: &str) -> Client {
     let text = |context: &Json, name: &str| String::from_utf8(STANDARD.decode(context[name].as_str().unwrap()).unwrap()).unwrap();

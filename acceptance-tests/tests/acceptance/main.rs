@@ -30,7 +30,6 @@ mod data_sources;
 mod disks;
 mod docker;
 mod docker_host;
-mod earlier_states;
 mod enable_integration;
 mod etcd_snapshots;
 mod existing_network;

@@ -88,9 +88,8 @@ pub(crate) struct ClusterModel {
     /// v1.11 or earlier also accept JSON patches (RFC 6902). Unknown fields are an error.
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
-    /// Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false` when the cluster is created or replaced.
-    /// Removing the attribute later does not change the setting.
-    #[attr(optional, computed)]
+    /// Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`.
+    #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
     /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles. Defaults to
     /// `true` for new clusters on AWS. You can enable it on a running cluster with Talos v1.13 or later, but you cannot disable it. Not

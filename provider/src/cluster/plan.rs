@@ -67,7 +67,7 @@ use crate::ids::MemberId;
 use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
 
-/// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes, because `id` is shorter in old states.
+/// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes, because `id` can be unknown in a plan.
 pub(super) fn replacement_key(model: &ClusterModel) -> ReplacementKey {
     let text = |value: &Value<String>| value.as_str().unwrap_or_default().to_owned();
     ReplacementKey::new(
@@ -94,7 +94,7 @@ pub(super) async fn create(
     plan.drift = Value::Known(Vec::new());
     plan.tags_all = cx.provider_data.tags_all(&plan.tags);
     plan.environment = cx.provider_data.environment().clone();
-    plan_new_credentials(config, plan);
+    plan_new_credentials(plan);
     let mut errors = Diagnostics::new();
     check_tags(plan, &mut errors);
     let cloud = parse_region_id(&plan.region_id).ok().map(|region_id| region_id.cloud_region.provider_type);

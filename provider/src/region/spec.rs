@@ -34,7 +34,7 @@ pub(super) fn spec(id: &RegionId, plan: &RegionModel) -> Result<RegionSpec, Diag
     })
 }
 
-/// Returns the topology, or `None` if it is unknown. Old states have none, because all regions were public.
+/// Returns the topology, or `None` if it is unknown. A configuration without one is public.
 pub(super) fn topology(model: &RegionModel) -> Option<Topology> {
     if model.topology.is_null() { Some(Topology::Public) } else { Topology::from_name(model.topology.as_str()?) }
 }

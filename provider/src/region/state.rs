@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn old_states_are_public() {
+    fn the_topology_defaults_to_public() {
         let state = |topology: Value<String>| RegionModel { topology, ..RegionModel::default() };
         assert_eq!((topology(&state(Value::Null)), public_ingress(&state(Value::Null))), (Some(Topology::Public), Some(true)));
         let private = state("private".into());

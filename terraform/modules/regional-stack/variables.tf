@@ -416,7 +416,7 @@ variable "settings" {
 }
 
 variable "credentials_in_state" {
-  description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false` for new clusters, also if they replace existing ones. Existing clusters keep their value if you do not set it."
+  description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`."
   type        = bool
   default     = null
 }

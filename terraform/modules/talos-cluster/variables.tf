@@ -306,7 +306,7 @@ variable "restore_from" {
 ################################################################################
 
 variable "credentials_in_state" {
-  description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false` for new clusters, also if they replace existing ones. Existing clusters keep their value if you do not set it."
+  description = "Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`."
   type        = bool
   default     = null
 }

@@ -21,17 +21,13 @@ const KUBECONFIG: &str = "kubeconfig";
 const TALOSCONFIG: &str = "talosconfig";
 
 /// Plans the credentials of a new cluster. By default, the state does not contain them.
-pub(super) fn plan_new_credentials(config: &ClusterModel, plan: &mut ClusterModel) {
-    if config.credentials_in_state.is_null() {
-        plan.credentials_in_state = false.into();
-    }
+pub(super) fn plan_new_credentials(plan: &mut ClusterModel) {
     if plan.credentials_in_state.known() == Some(&false) {
         (plan.kubeconfig, plan.talosconfig) = (Value::Null, Value::Null);
     }
 }
 
-/// Keeps the credentials of the state, unless they are missing, expire soon, or name an endpoint or nodes that change. If
-/// `credentials_in_state` is not configured, it has its prior value, which was `true` by default in clusters of earlier versions.
+/// Keeps the credentials of the state, unless they are missing, expire soon, or name an endpoint or nodes that change.
 pub(super) fn plan_credentials(
     cloud: ProviderType,
     prior: &ClusterModel,

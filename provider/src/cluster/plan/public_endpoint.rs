@@ -72,8 +72,7 @@ async fn topology(cx: &PlanContext<ProviderData>, region_id: &RegionId) -> Resul
 
 /// Refuses to change the kind of the load balancer of an existing cluster.
 pub(super) fn check_public_endpoint(prior: &ClusterModel, plan: &ClusterModel) -> Result<(), Diagnostic> {
-    // States without the attribute are older than private regions.
-    let before = prior.public_endpoint.known().copied().unwrap_or(true);
+    let Some(&before) = prior.public_endpoint.known() else { return Ok(()) };
     let Some(after) = plan.public_endpoint.known().copied().filter(|after| *after != before) else { return Ok(()) };
     Err(Diagnostic::error("`public_endpoint` of an existing cluster cannot change")
         .detail(format!(
