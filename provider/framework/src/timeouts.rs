@@ -111,26 +111,10 @@ pub fn validate_duration(text: &str) -> Result<(), String> {
 /// Parses a duration such as `1h30m`: integers with the units `h`, `m` and `s`, each at most once and in this order. Returns
 /// `None` for zero and for more than a century.
 pub fn parse_duration(text: &str) -> Option<Duration> {
-    let mut rest = text;
-    let mut seconds = 0u64;
-    let mut smallest = u64::MAX;
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit())?;
-        let number: u64 = rest[..digits].parse().ok()?;
-        let unit = match rest.as_bytes()[digits] {
-            b'h' => 3600,
-            b'm' => 60,
-            b's' => 1,
-            _ => return None,
-        };
-        if unit >= smallest {
-            return None;
-        }
-        smallest = unit;
-        seconds = seconds.checked_add(number.checked_mul(unit)?)?;
-        rest = &rest[digits + 1..];
-    }
-    (seconds > 0 && seconds <= MAX_TIMEOUT.as_secs()).then(|| Duration::from_secs(seconds))
+    let units: Vec<&str> = text.split(|c: char| c.is_ascii_digit()).filter(|unit| !unit.is_empty()).collect();
+    // Their order in the alphabet is also that of their size.
+    let is_simple = units.iter().all(|unit| ["h", "m", "s"].contains(unit)) && units.is_sorted_by(|a, b| a < b);
+    go_duration::parse(text).filter(|duration| is_simple && !duration.is_zero() && *duration <= MAX_TIMEOUT)
 }
 
 /// Formats a duration for [`parse_duration`].
@@ -157,7 +141,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_durations() {
-        for text in ["", "0s", "5", "m", "1m1h", "1h1h", "1.5h", "-1m", "1 h", "1d", "99999999999999999999h", "1ü"] {
+        for text in ["", "0s", "5", "m", "1m1h", "1h1h", "1.5h", "-1m", "1 h", "1d", "5ms", "99999999999999999999h", "1ü"] {
             assert_eq!(parse_duration(text), None, "{text}");
         }
     }

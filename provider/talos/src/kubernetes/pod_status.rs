@@ -101,7 +101,7 @@ impl From<corev1::PodStatus> for PodStatus {
         let back_off = |container: &corev1::ContainerStatus| {
             let waiting = container.state.as_ref()?.waiting.as_ref()?;
             let message = waiting.message.as_deref().filter(|_| waiting.reason.as_deref() == Some("CrashLoopBackOff"))?;
-            parse_duration(message.strip_prefix("back-off ")?.split(' ').next()?)
+            go_duration::parse(message.strip_prefix("back-off ")?.split(' ').next()?)
         };
         let crashed_at = |container: &corev1::ContainerStatus| {
             container.last_state.as_ref()?.terminated.as_ref().filter(|exit| exit.exit_code != 0)?.finished_at.clone()
@@ -114,13 +114,6 @@ impl From<corev1::PodStatus> for PodStatus {
             crashed_at: containers().filter_map(crashed_at).max(),
         }
     }
-}
-
-/// Parses a duration as Go writes it, such as `2m40s`.
-fn parse_duration(text: &str) -> Option<Duration> {
-    let (minutes, seconds) = text.split_once('m').unwrap_or(("0", text));
-    let number = |text: &str| text.parse::<u32>().ok().map(u64::from);
-    Some(Duration::from_secs(number(minutes)? * 60 + number(seconds.strip_suffix('s')?)?))
 }
 
 #[cfg(test)]

@@ -55,27 +55,7 @@ fn endpoint(text: &str) -> bool {
 
 /// Go's format: decimal numbers with units and an optional sign. A number without a unit is in nanoseconds.
 fn duration(text: &str) -> bool {
-    if text.parse::<i64>().is_ok() {
-        return true;
-    }
-    let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);
-    if rest.is_empty() {
-        return false;
-    }
-    while !rest.is_empty() {
-        let number = rest.len() - rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.').len();
-        let (digits, after) = rest.split_at(number);
-        if !digits.contains(|c: char| c.is_ascii_digit()) || digits.matches('.').count() > 1 {
-            return false;
-        }
-        let units = ["ns", "us", "µs", "μs", "ms", "s", "m", "h"];
-        // Use the longest matching unit: `ms` before `m`.
-        match units.iter().filter_map(|unit| after.strip_prefix(unit)).min_by_key(|rest| rest.len()) {
-            Some(after) => rest = after,
-            None => return false,
-        }
-    }
-    true
+    text.parse::<i64>().is_ok() || go_duration::nanoseconds(text).is_some()
 }
 
 /// Go accepts nearly every string: it rejects control characters and invalid schemes, hosts and ports.

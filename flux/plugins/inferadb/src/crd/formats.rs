@@ -75,44 +75,7 @@ fn date_time(text: &str) -> Option<bool> {
 
 /// Accepts Go's durations, and texts that contain one in words, such as `3 days`.
 fn duration(text: &str) -> bool {
-    go_duration(text).unwrap_or(false) || duration_in_words(text)
-}
-
-fn go_duration(text: &str) -> Option<bool> {
-    let mut rest = text.strip_prefix(['+', '-']).unwrap_or(text);
-    if rest == "0" {
-        return Some(true);
-    }
-    let mut total = 0_u128;
-    let mut parts = 0;
-    while !rest.is_empty() {
-        let whole = rest.trim_start_matches(|letter: char| letter.is_ascii_digit());
-        let digits = rest.get(..rest.len() - whole.len())?;
-        let after = whole.strip_prefix('.').unwrap_or(whole);
-        let unit =
-            if after.len() < whole.len() { after.trim_start_matches(|letter: char| letter.is_ascii_digit()) } else { after };
-        if digits.is_empty() && unit.len() == after.len() {
-            return None;
-        }
-        let end = unit.find(|letter: char| letter == '.' || letter.is_ascii_digit()).unwrap_or(unit.len());
-        let nanoseconds: u128 = match unit.get(..end)? {
-            "ns" => 1,
-            "us" | "\u{b5}s" | "\u{3bc}s" => 1_000,
-            "ms" => 1_000_000,
-            "s" => 1_000_000_000,
-            "m" => 60_000_000_000,
-            "h" => 3_600_000_000_000,
-            _ => return None,
-        };
-        let digits = if digits.is_empty() { "0" } else { digits };
-        total += u128::from(digits.parse::<u64>().ok()?) * nanoseconds;
-        if total >= 1 << 63 {
-            return None;
-        }
-        rest = unit.get(end..)?;
-        parts += 1;
-    }
-    Some(parts > 0)
+    go_duration::nanoseconds(text).is_some() || duration_in_words(text)
 }
 
 fn duration_in_words(text: &str) -> bool {

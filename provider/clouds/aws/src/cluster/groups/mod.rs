@@ -12,6 +12,7 @@ mod template;
 use std::collections::BTreeSet;
 
 use async_trait::async_trait;
+use clouds::{ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement, Result, RootDisk};
 use zeroize::Zeroizing;
 
 pub(crate) use self::group_tags::GROUP;
@@ -21,7 +22,6 @@ use crate::client::Aws;
 use crate::failure::Failure;
 use crate::inventory::{CACHED, FRESH};
 use crate::naming;
-use clouds::{ClusterRef, Group, GroupApi, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement, Result, RootDisk};
 
 /// The process that moves instances between zones.
 const ZONE_REBALANCING: &str = "AZRebalance";
