@@ -60,7 +60,7 @@
 //! 1. Build the example. Terraform expects a program with the name `terraform-provider-NAME`.
 //!
 //!    ```console
-//!    $ cargo build --workspace --example terraform-provider-files
+//!    $ cargo build -p tf-provider --example terraform-provider-files
 //!    ```
 //!
 //! 2. Create `dev.tfrc`, which tells Terraform to use your build instead of a release:

@@ -4,19 +4,16 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "benchmarks panic and print")]
 
-#[path = "../tests/machinery/mod.rs"]
-mod machinery;
-
 use std::hint::black_box;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use machinery::Machinery;
 use serde_json::{Value, json};
 use talos::config::{ClusterInput, NodeInput, Role, generate};
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
+use test_support::machinery::Machinery;
 
 const CONFIGS: u32 = 100;
 const ROUNDS: usize = 5;
@@ -44,7 +41,7 @@ fn main() -> ExitCode {
     let node = NodeInput { patches: &patches, ..NodeInput::new(Role::ControlPlane) };
     // The first call loads the schema.
     black_box(generate(&bundle, &cluster, &node).unwrap());
-    let mut libraries = Machinery::all("comparison with Talos' library");
+    let mut libraries = Machinery::all();
     let secrets: Vec<Value> = libraries.iter_mut().map(secrets).collect();
     let (mut ours, mut theirs) = (Vec::new(), vec![(Vec::new(), Vec::new()); libraries.len()]);
     // Each round measures all programs, so that the load of the machine affects them equally.
@@ -63,7 +60,7 @@ fn main() -> ExitCode {
     let ours = median(&mut ours);
     println!("\nGenerate {CONFIGS} control-plane configs");
     print("provider", ours);
-    let mut is_met = !libraries.is_empty();
+    let mut is_met = true;
     for (library, (default, without_comments)) in libraries.iter().zip(&mut theirs) {
         print(&format!("Talos {}, without comments", library.version), median(without_comments));
         let default = median(default);

@@ -1,29 +1,26 @@
 //! Verifies secrets and credentials with OpenSSL and Talos' own library.
 
-#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
 
-mod machinery;
-
-use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use machinery::Machinery;
 use serde_json::json;
 use talos::credentials::{admin_kubeconfig, admin_talosconfig};
 use talos::secrets::SecretsBundle;
 use talos::yaml::{self, Node};
+use test_support::machinery::Machinery;
 use time::Duration;
 
 /// Shared by all tests, because generating the RSA key takes seconds.
 static BUNDLE: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
 
-fn openssl(arguments: &[&str]) -> Option<String> {
-    let output = Command::new("openssl").args(arguments).stdin(Stdio::null()).output().ok()?;
-    Some(format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr)))
+fn openssl(arguments: &[&str]) -> String {
+    let output = Command::new("openssl").args(arguments).stdin(Stdio::null()).output().expect("openssl is not installed");
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
 /// Decodes the base64 value at a path.
@@ -44,54 +41,45 @@ fn file(folder: &Path, name: &str, content: &[u8]) -> String {
     path.to_str().unwrap().to_owned()
 }
 
-/// Verifies a client certificate, its key and its CA. Returns the certificate as text, or `None` without OpenSSL.
-fn verify(ca: &[u8], certificate: &[u8], key: &[u8]) -> Option<String> {
+/// Verifies a client certificate, its key and its CA. Returns the certificate as text.
+fn verify(ca: &[u8], certificate: &[u8], key: &[u8]) -> String {
     let folder = tempfile::tempdir().unwrap();
     let ca = file(folder.path(), "ca.pem", ca);
     let certificate = file(folder.path(), "crt.pem", certificate);
     // OpenSSL does not know the label that Talos uses for Ed25519 keys.
     let key = String::from_utf8(key.to_vec()).unwrap().replace("ED25519 PRIVATE", "PRIVATE");
     let key = file(folder.path(), "key.pem", key.as_bytes());
-    let result = openssl(&["verify", "-purpose", "sslclient", "-CAfile", &ca, &certificate])?;
+    let result = openssl(&["verify", "-purpose", "sslclient", "-CAfile", &ca, &certificate]);
     assert!(result.contains("OK"), "{result}");
-    let certificate_public_key = openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"])?;
-    let key_public_key = openssl(&["pkey", "-in", &key, "-pubout"])?;
+    let certificate_public_key = openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"]);
+    let key_public_key = openssl(&["pkey", "-in", &key, "-pubout"]);
     assert_eq!(certificate_public_key, key_public_key);
     openssl(&["x509", "-in", &certificate, "-noout", "-text"])
 }
 
-/// Reports a skipped test on stderr, which is not captured, so that `make test` can count it.
-fn skip_without_openssl(test: &str) {
-    let _ = writeln!(std::io::stderr(), "skipped: {test}: openssl is not installed (Debian: `apt-get install openssl`)");
-}
-
 #[test]
+#[ignore = "needs OpenSSL"]
 fn talosconfig_has_a_valid_client_certificate() {
     let text = admin_talosconfig(&BUNDLE, "prod", &["10.0.0.1".to_owned()], &[], Duration::hours(1)).unwrap();
     let config = &yaml::parse(&text).unwrap()[0];
     assert_eq!(config.get("context").and_then(Node::scalar), Some("prod"));
     let context = ["contexts", "prod"];
     let part = |name| decoded_at(config, &[&context[..], &[name]].concat());
-    let Some(certificate) = verify(&part("ca"), &part("crt"), &part("key")) else {
-        skip_without_openssl("talosconfig_has_a_valid_client_certificate");
-        return;
-    };
+    let certificate = verify(&part("ca"), &part("crt"), &part("key"));
     assert!(certificate.contains("O = os:admin") || certificate.contains("O=os:admin"), "{certificate}");
     assert!(certificate.contains("TLS Web Client Authentication") && !certificate.contains("Server"));
     assert!(certificate.contains("ED25519"));
 }
 
 #[test]
+#[ignore = "needs OpenSSL"]
 fn kubeconfig_has_a_valid_client_certificate() {
     let text = admin_kubeconfig(&BUNDLE, "prod", "https://api.example.com:6443", Duration::hours(1)).unwrap();
     let config = &yaml::parse(&text).unwrap()[0];
     assert_eq!(config.get("current-context").and_then(Node::scalar), Some("admin@prod"));
     let ca = decoded_at(config, &["clusters", "0", "cluster", "certificate-authority-data"]);
     let user = |name| decoded_at(config, &["users", "0", "user", name]);
-    let Some(certificate) = verify(&ca, &user("client-certificate-data"), &user("client-key-data")) else {
-        skip_without_openssl("kubeconfig_has_a_valid_client_certificate");
-        return;
-    };
+    let certificate = verify(&ca, &user("client-certificate-data"), &user("client-key-data"));
     assert!(certificate.contains("system:masters") && certificate.contains("admin"), "{certificate}");
     assert!(certificate.contains("Digital Signature, Key Encipherment"));
 }
@@ -105,14 +93,13 @@ fn the_placeholder_key_is_as_long_as_a_real_one() {
 }
 
 #[test]
+#[ignore = "needs OpenSSL"]
 fn service_account_key_is_rsa_4096() {
     let key = BUNDLE.secret_strings().into_iter().find(|text| text.starts_with("-----BEGIN RSA PRIVATE KEY-----")).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let path = file(folder.path(), "sa.pem", key.as_bytes());
-    match openssl(&["rsa", "-in", &path, "-noout", "-check", "-text"]) {
-        Some(text) => assert!(text.contains("4096 bit") && text.contains("RSA key ok"), "{}", text.lines().next().unwrap()),
-        None => skip_without_openssl("service_account_key_is_rsa_4096"),
-    }
+    let text = openssl(&["rsa", "-in", &path, "-noout", "-check", "-text"]);
+    assert!(text.contains("4096 bit") && text.contains("RSA key ok"), "{}", text.lines().next().unwrap());
 }
 
 #[test]
@@ -151,8 +138,9 @@ fn collect(value: &serde_json::Value, path: &str, texts: &mut Vec<(String, Strin
 }
 
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn talos_accepts_the_secrets() {
-    for mut machinery in Machinery::all("talos_accepts_the_secrets") {
+    for mut machinery in Machinery::all() {
         let state = serde_json::to_value(&*BUNDLE).unwrap();
         let pair = |name: &str| {
             json!({

@@ -2,14 +2,12 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
 
-mod machinery;
-
-use machinery::Machinery;
 use serde_json::{Value, json};
 use talos::config::{ClusterInput, MachineConfig, NodeInput, Role, generate};
 use talos::secrets::SecretsBundle;
 use talos::validate::validate;
 use talos::version::{KubernetesVersion, TalosVersion};
+use test_support::machinery::Machinery;
 
 fn cluster(contract: &str, talos: &str) -> ClusterInput {
     let talos_version = TalosVersion::parse(talos).unwrap();
@@ -69,8 +67,9 @@ fn fail_with_difference(ours: &str, theirs: &str) {
 }
 
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn generates_the_same_configs_as_talos() {
-    for mut machinery in Machinery::all("generates_the_same_configs_as_talos") {
+    for mut machinery in Machinery::all() {
         let mut compared = 0;
         for minor in 8..=machinery.minor() {
             let contract = format!("v1.{minor}.0");
@@ -94,8 +93,9 @@ fn generates_the_same_configs_as_talos() {
 
 /// Uses every setting, with every contract and both roles.
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn talos_accepts_configs_with_all_settings() {
-    for mut machinery in Machinery::all("talos_accepts_configs_with_all_settings") {
+    for mut machinery in Machinery::all() {
         let bundle = SecretsBundle::generate().unwrap();
         let mut loaded = 0;
         for minor in 8..=machinery.minor() {

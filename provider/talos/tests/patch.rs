@@ -2,16 +2,16 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
 
-mod machinery;
 mod random_patch;
 
-use machinery::Machinery;
-use random_patch::{Fields, Random};
+use random_patch::Fields;
 use serde_json::{Value, json};
 use talos::config::MachineConfig;
 use talos::patch::Patch;
 use talos::version::TalosVersion;
 use talos::yaml::{self, Node};
+use test_support::machinery::Machinery;
+use test_support::random::Random;
 
 /// Generates a config to patch.
 fn base(machinery: &mut Machinery, contract: &str) -> String {
@@ -230,9 +230,10 @@ const CASES: &[&[&str]] = &[
 ];
 
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn patches_have_the_same_result_as_in_talos() {
     let mut different = Vec::new();
-    for mut machinery in Machinery::all("patches_have_the_same_result_as_in_talos") {
+    for mut machinery in Machinery::all() {
         let mut counts = [0; 2];
         let mut contracts = vec!["v1.8", "v1.12"];
         if machinery.minor() >= 14 {
@@ -255,10 +256,11 @@ fn patches_have_the_same_result_as_in_talos() {
 
 /// Applies two patches, so that the second one changes the result of the first one.
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn random_patches_have_the_same_result_as_in_talos() {
     const CASES: u64 = 1500;
     let mut different = Vec::new();
-    for mut machinery in Machinery::all("random_patches_have_the_same_result_as_in_talos") {
+    for mut machinery in Machinery::all() {
         let fields = Fields::new(machinery.minor());
         let config = base(&mut machinery, "v1.8");
         let mut counts = [0; 3];

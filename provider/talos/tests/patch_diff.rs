@@ -2,17 +2,17 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
 
-mod machinery;
 mod random_patch;
 
 use std::sync::LazyLock;
 
-use machinery::Machinery;
-use random_patch::{Fields, Random};
+use random_patch::Fields;
 use talos::config::{ClusterInput, MachineConfig, NodeInput, Role, generate};
 use talos::patch::{apply_all, diff};
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
+use test_support::machinery::Machinery;
+use test_support::random::Random;
 
 /// Shared by all tests, because generating the RSA key takes seconds.
 static BUNDLE: LazyLock<SecretsBundle> = LazyLock::new(|| SecretsBundle::generate().unwrap());
@@ -115,10 +115,11 @@ fn recovers_random_patches() {
 
 /// Talos' own library gets the same result.
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn talos_applies_the_patches_with_the_same_result() {
     const CASES: u64 = 150;
     let mut failures = Vec::new();
-    for mut machinery in Machinery::all("talos_applies_the_patches_with_the_same_result") {
+    for mut machinery in Machinery::all() {
         let minor = machinery.minor();
         let fields = Fields::new(minor);
         let input = input(minor, minor);

@@ -2,16 +2,16 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::print_stdout, reason = "tests panic and print")]
 
-mod machinery;
 mod random_patch;
 
-use machinery::Machinery;
-use random_patch::{Fields, Random};
+use random_patch::Fields;
 use serde_json::json;
 use talos::config::MachineConfig;
 use talos::patch::Patch;
 use talos::validate::validate;
 use talos::version::TalosVersion;
+use test_support::machinery::Machinery;
+use test_support::random::Random;
 
 fn base(machinery: &mut Machinery, contract: &str, role: &str) -> String {
     let secrets = machinery.request(&json!({"op": "secrets", "contract": contract})).unwrap()["secrets"].clone();
@@ -86,9 +86,10 @@ const INVALID: &[(&str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn rejects_what_talos_rejects() {
     let mut failures = Vec::new();
-    for mut machinery in Machinery::all("rejects_what_talos_rejects") {
+    for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
         let mut count = 0;
         for role in ["controlplane", "worker"] {
@@ -113,6 +114,7 @@ fn rejects_what_talos_rejects() {
 
 /// Applies patches for older contracts to configs that have these settings in other documents.
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn rejects_settings_that_another_document_has() {
     let moved = [
         "machine: {kubelet: {extraArgs: {v: '4'}}}",
@@ -134,7 +136,7 @@ fn rejects_settings_that_another_document_has() {
         "cluster: {secretboxEncryptionSecret: x}",
     ];
     let mut compared = 0;
-    for mut machinery in Machinery::all("rejects_settings_that_another_document_has") {
+    for mut machinery in Machinery::all() {
         if machinery.minor() < 14 {
             continue;
         }
@@ -152,6 +154,7 @@ fn rejects_settings_that_another_document_has() {
 
 /// Since v1.14, some arguments of the API server have documents of their own.
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn rejects_the_same_api_server_arguments() {
     let arguments = [
         "anonymous-auth",
@@ -164,7 +167,7 @@ fn rejects_the_same_api_server_arguments() {
         "oidc-signing-algs",
         "profiling",
     ];
-    for mut machinery in Machinery::all("rejects_the_same_api_server_arguments").into_iter().filter(|it| it.minor() >= 14) {
+    for mut machinery in Machinery::all().into_iter().filter(|it| it.minor() >= 14) {
         let version = TalosVersion::parse(&machinery.version).unwrap();
         let config = base(&mut machinery, "v1.14", "controlplane");
         for argument in arguments {
@@ -177,10 +180,11 @@ fn rejects_the_same_api_server_arguments() {
 }
 
 #[test]
+#[ignore = "needs Talos' Go library"]
 fn accepts_what_talos_accepts() {
     const CASES: u64 = 800;
     let mut failures = Vec::new();
-    for mut machinery in Machinery::all("accepts_what_talos_accepts") {
+    for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
         let fields = Fields::new(machinery.minor());
         let mut counts = [0; 3];

@@ -1,35 +1,7 @@
 //! Generates random patches from the schema, to cover all types and merge rules.
 
 use serde_json::{Map, Value, json};
-
-/// A random number generator with a seed, so that failures can be reproduced.
-pub(crate) struct Random(u64);
-
-impl Random {
-    pub(crate) fn new(seed: u64) -> Self {
-        // Similar seeds must not generate similar numbers.
-        Self(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
-    }
-
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0
-    }
-
-    fn below(&mut self, limit: usize) -> usize {
-        usize::try_from(self.next() % limit as u64).unwrap()
-    }
-
-    fn one_in(&mut self, n: usize) -> bool {
-        self.below(n) == 0
-    }
-
-    fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
-        &items[self.below(items.len())]
-    }
-}
+use test_support::random::Random;
 
 /// The schema of one minor version.
 pub(crate) struct Fields {
@@ -57,7 +29,7 @@ impl Fields {
     /// Generates a patch of one document.
     pub(crate) fn patch(&self, random: &mut Random) -> String {
         let kinds = self.available(&self.table["documents"]);
-        let (kind, expression) = if random.one_in(2) { kinds[0] } else { *random.pick(&kinds) };
+        let (kind, expression) = if random.chance(50) { kinds[0] } else { *random.pick(&kinds) };
         let type_name = expression.trim_start_matches(['&', '@']);
         let mut document = self.structure(random, type_name, 0);
         if !kind.is_empty() {
@@ -81,9 +53,9 @@ impl Fields {
             if matches!(name, "apiVersion" | "kind") {
                 continue;
             }
-            let value = if random.one_in(25) {
+            let value = if random.chance(4) {
                 json!({"$patch": "delete"})
-            } else if random.one_in(40) {
+            } else if random.chance(3) {
                 random.pick(&[json!(null), json!("text"), json!(7), json!([]), json!({})]).clone()
             } else {
                 self.value(random, expression, depth + 1)
@@ -122,7 +94,7 @@ impl Fields {
             return self.formatted(random, format);
         }
         match expression {
-            "b" => json!(random.one_in(2)),
+            "b" => json!(random.chance(50)),
             "i" | "u" => json!(*random.pick(&[0, 1, 5, 1400])),
             "f" => json!(*random.pick(&[0.0, 0.5])),
             "any" => any(random, depth),
@@ -162,7 +134,7 @@ fn any(random: &mut Random, depth: usize) -> Value {
     match random.below(if depth > 6 { 4 } else { 6 }) {
         0 => json!("text"),
         1 => json!(*random.pick(&[0, 3])),
-        2 => json!(random.one_in(2)),
+        2 => json!(random.chance(50)),
         3 => json!(""),
         4 => json!([random.below(3)]),
         _ => json!({ *random.pick(&["a", "b"]): any(random, depth + 1) }),

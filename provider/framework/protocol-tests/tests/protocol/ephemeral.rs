@@ -1,15 +1,13 @@
 //! Tests of ephemeral resources.
 
-#![allow(clippy::unwrap_used)] // clippy only recognizes functions with `#[test]`
-
-mod client;
-
-use client::{Client, TIMEOUT, UNKNOWN, decode, encode, format_diagnostics};
 use proto::tfplugin5::{
     close_ephemeral_resource, get_metadata, open_ephemeral_resource, renew_ephemeral_resource, stop,
     validate_ephemeral_resource_config,
 };
+use protocol_tests::TIMEOUT;
 use serde_json::{Value as Json, json};
+
+use crate::client::{Client, UNKNOWN, decode, encode, format_diagnostics};
 
 const DRAFT: &str = "notes_draft";
 

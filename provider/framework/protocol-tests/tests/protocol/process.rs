@@ -1,15 +1,7 @@
 //! Tests of the provider's process: handshake, connections, signals, logs and shutdown.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)] // clippy only recognizes functions with `#[test]`
-
-mod client;
-
 use std::process::Stdio;
 
-use client::{
-    Client, Handshake, Identity, MAGIC_COOKIE, TIMEOUT, UNKNOWN, apply_request, command, command_of, connect, encode,
-    format_diagnostics, note, program,
-};
 use proto::health::HealthCheckRequest;
 use proto::health::health_check_response::ServingStatus;
 use proto::health::health_client::HealthClient;
@@ -18,11 +10,14 @@ use proto::plugin::grpc_controller_client::GrpcControllerClient;
 use proto::plugin::grpc_stdio_client::GrpcStdioClient;
 use proto::plugin::{ConnInfo, Empty};
 use proto::tfplugin5;
+use protocol_tests::{Handshake, Identity, MAGIC_COOKIE, TIMEOUT, command_of, connect};
 use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::net::UnixStream;
 use tokio::process::Command;
+
+use crate::client::{Client, NOTES, UNKNOWN, apply_request, command, encode, format_diagnostics, note};
 
 async fn is_healthy(client: &Client) -> bool {
     let request = HealthCheckRequest { service: "plugin".into() };
@@ -64,7 +59,7 @@ async fn prints_the_handshake_line() {
 
 #[tokio::test]
 async fn prints_instructions_if_a_user_starts_it() {
-    let output = Command::new(program()).env_remove(MAGIC_COOKIE.0).output().await.unwrap();
+    let output = Command::new(NOTES).env_remove(MAGIC_COOKIE.0).output().await.unwrap();
     assert_eq!(output.status.code(), Some(1));
     assert!(output.stdout.is_empty());
     let text = String::from_utf8(output.stderr).unwrap();
@@ -74,7 +69,7 @@ async fn prints_instructions_if_a_user_starts_it() {
 #[tokio::test]
 async fn rejects_clients_with_other_certificates() {
     let client = Client::start().await;
-    let other = Identity::new();
+    let other = Identity::generate();
     let is_accepted = match connect(&client.handshake, Some(&other)).await {
         // With TLS 1.3, the first request fails, not the handshake.
         Ok(channel) => HealthClient::new(channel).check(HealthCheckRequest::default()).await.is_ok(),
@@ -135,11 +130,11 @@ async fn exits_during_an_apply_if_the_client_disconnects() {
 
 #[tokio::test]
 async fn exits_if_its_parent_exits_while_a_connection_is_open() {
-    let (identity, socket_directory) = (Identity::new(), TempDir::new().unwrap());
+    let (identity, socket_directory) = (Identity::generate(), TempDir::new().unwrap());
     let mut plain = command(&identity, socket_directory.path());
     // The shell is the provider's parent, and prints its process ID.
     let mut parent = Command::new("sh");
-    parent.args(["-c", "\"$0\" & echo $!; wait"]).arg(program());
+    parent.args(["-c", "\"$0\" & echo $!; wait"]).arg(NOTES);
     for (name, value) in plain.as_std_mut().get_envs() {
         match value {
             Some(value) => parent.env(name, value),
@@ -180,7 +175,7 @@ async fn exits_and_removes_the_socket_on_sigterm() {
 
 #[tokio::test]
 async fn debug_mode_works_without_tls_and_survives_interrupts_and_disconnects() {
-    let mut child = Command::new(program())
+    let mut child = Command::new(NOTES)
         .arg("--debug=example.com/test/notes")
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
@@ -231,9 +226,9 @@ async fn logs_in_the_format_of_hclog() {
 
 #[tokio::test]
 async fn the_example_refuses_an_unknown_directory() {
-    let (identity, socket_directory) = (Identity::new(), TempDir::new().unwrap());
-    let example = program().with_file_name("terraform-provider-files");
-    let mut child = command_of(example, &identity, socket_directory.path()).spawn().expect("`cargo test` builds the examples");
+    let (identity, socket_directory) = (Identity::generate(), TempDir::new().unwrap());
+    let example = env!("CARGO_BIN_EXE_terraform-provider-files");
+    let mut child = command_of(example, &identity, socket_directory.path()).spawn().unwrap();
     let handshake = Handshake::read(child.stdout.take().unwrap()).await;
     let mut provider = tfplugin5::provider_client::ProviderClient::new(connect(&handshake, Some(&identity)).await.unwrap());
     let response = provider.configure(configure_request(UNKNOWN)).await.unwrap().into_inner();

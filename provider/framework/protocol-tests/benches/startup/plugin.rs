@@ -9,13 +9,12 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use proto::tfplugin5;
 use proto::tfplugin5::provider_client::ProviderClient;
+use protocol_tests::{Handshake, Identity, client_config, command_of, connect_with};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{DigitallySignedStruct, SignatureScheme};
 use tempfile::TempDir;
-
-use crate::client::{self, Handshake, Identity};
 
 pub(crate) struct Start {
     /// From the start of the process to the answer.
@@ -27,11 +26,11 @@ pub(crate) struct Start {
 pub(crate) async fn start(program: &Path, identity: &Identity) -> Start {
     let socket_directory = TempDir::new().unwrap();
     let started = Instant::now();
-    let mut provider = client::command_of(program, identity, socket_directory.path()).stderr(Stdio::null()).spawn().unwrap();
+    let mut provider = command_of(program, identity, socket_directory.path()).stderr(Stdio::null()).spawn().unwrap();
     let handshake = Handshake::read(provider.stdout.take().unwrap()).await;
     let verifier = Arc::new(ExactCertificate::new(&handshake.certificate));
-    let tls = identity.connector(client::client_config().dangerous().with_custom_certificate_verifier(verifier));
-    let channel = client::connect_with(&handshake, Some(tls)).await.unwrap();
+    let tls = identity.connector(client_config().dangerous().with_custom_certificate_verifier(verifier));
+    let channel = connect_with(&handshake, Some(tls)).await.unwrap();
     let mut connection = ProviderClient::new(channel).max_decoding_message_size(usize::MAX);
     let schema = connection.get_schema(tfplugin5::get_provider_schema::Request {}).await.unwrap().into_inner();
     let time = started.elapsed();

@@ -5,15 +5,13 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "benchmark")]
 
-#[path = "../../tests/client/mod.rs"]
-mod client;
 mod plugin;
 
 use std::process::ExitCode;
 use std::time::Duration;
 
-use client::Identity;
 use plugin::Start;
+use protocol_tests::Identity;
 use tempfile::TempDir;
 
 const ROUNDS: usize = 31;
@@ -33,7 +31,7 @@ async fn main() -> ExitCode {
         path
     };
     let (ours, theirs) = (install("PROVIDER_CLI"), install("TIME_PROVIDER_CLI"));
-    let identity = Identity::new();
+    let identity = Identity::generate();
     let (mut our_starts, mut their_starts) = (Vec::new(), Vec::new());
     // Each round measures both, so that the load of the machine affects them equally.
     for _ in 0..ROUNDS {

@@ -1,15 +1,13 @@
 //! Tests of the protocol's requests: plans, applies, imports and so on.
 
-#![allow(clippy::unwrap_used, clippy::expect_used)] // clippy only recognizes functions with `#[test]`
-
-mod client;
-
 use std::process::Stdio;
 
-use client::{Client, State, TIMEOUT, UNKNOWN, apply_request, decode, encode, format_diagnostics, note};
 use proto::tfplugin5;
+use protocol_tests::TIMEOUT;
 use serde_json::{Value as Json, json};
 use tokio::process::Command;
+
+use crate::client::{Client, State, UNKNOWN, apply_request, decode, encode, format_diagnostics, note};
 
 #[tokio::test]
 async fn create_plans_have_defaults_and_unknown_computed_attributes() {

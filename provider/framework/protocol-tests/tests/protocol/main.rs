@@ -1,0 +1,8 @@
+//! Starts providers that use the framework, and sends them the same requests as Terraform.
+
+#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests")]
+
+mod client;
+mod ephemeral;
+mod process;
+mod requests;
