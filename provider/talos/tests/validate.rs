@@ -149,7 +149,7 @@ fn rejects_settings_that_another_document_has() {
             compared += 1;
         }
     }
-    println!("compared {compared} settings");
+    assert!(compared > 0, "no library of Talos v1.14 or later was found");
 }
 
 /// Since v1.14, some arguments of the API server have documents of their own.
@@ -167,7 +167,9 @@ fn rejects_the_same_api_server_arguments() {
         "oidc-signing-algs",
         "profiling",
     ];
-    for mut machinery in Machinery::all().into_iter().filter(|it| it.minor() >= 14) {
+    let libraries: Vec<_> = Machinery::all().into_iter().filter(|it| it.minor() >= 14).collect();
+    assert!(!libraries.is_empty(), "no library of Talos v1.14 or later was found");
+    for mut machinery in libraries {
         let version = TalosVersion::parse(&machinery.version).unwrap();
         let config = base(&mut machinery, "v1.14", "controlplane");
         for argument in arguments {
