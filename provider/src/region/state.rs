@@ -33,7 +33,7 @@ pub(super) fn fqdn(block: &Value<Dns>) -> Value<String> {
 /// Returns the state during and after an apply: the plan, with the values that come from the cloud.
 pub(super) fn applied(plan: &RegionModel, existing: &RegionState, ownership_id: &OwnershipId, status: &str) -> RegionModel {
     RegionModel {
-        claim: ownership_id.0.as_str().into(),
+        ownership_id: ownership_id.0.as_str().into(),
         status: status.into(),
         drift: Value::Known(Vec::new()),
         cidr_block: if plan.cidr_block.is_known() { plan.cidr_block.clone() } else { cidr_block(plan, existing) },
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn old_states_are_public() {
+    fn the_topology_defaults_to_public() {
         let state = |topology: Value<String>| RegionModel { topology, ..RegionModel::default() };
         assert_eq!((topology(&state(Value::Null)), public_ingress(&state(Value::Null))), (Some(Topology::Public), Some(true)));
         let private = state("private".into());
