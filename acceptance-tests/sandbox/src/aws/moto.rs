@@ -1,5 +1,6 @@
 //! moto's servers: forks of one child process, which end with this process.
 
+pub(crate) mod arns;
 mod cache;
 
 use std::net::{Shutdown, SocketAddr};
@@ -12,11 +13,11 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
 use self::cache::Cache;
-use super::Error;
-use super::parameters::Parameters;
-use super::request::Request;
-use super::response::{AwsError, Response};
-use super::xml::Element;
+use super::error::Error;
+use super::wire::parameters::Parameters;
+use super::wire::request::Request;
+use super::wire::response::{AwsError, Response};
+use super::wire::xml::Element;
 use crate::python::LIMIT;
 use crate::python::fork_server::{ForkServer, read_address};
 

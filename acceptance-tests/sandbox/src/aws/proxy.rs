@@ -10,9 +10,10 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use tokio_util::sync::DropGuard;
 
-use super::Cloud;
-use super::request::{InvalidRequest, Request, Service};
-use super::response::{AwsError, Response};
+use super::cloud::Cloud;
+use super::router;
+use super::wire::request::{InvalidRequest, Request, Service};
+use super::wire::response::{AwsError, Response};
 use crate::http_server;
 use crate::ledger::{self, Plane};
 
@@ -44,7 +45,7 @@ async fn handle(cloud: Arc<Cloud>, request: http::Request<Incoming>) -> Result<H
         tokio::time::sleep(cloud.config.timing.latency).await;
         let result = match ticket.fault().await {
             Some(fault) => Err(AwsError::from_fault(&fault, service)),
-            None => cloud.execute(request, &ticket).await,
+            None => router::execute(&cloud, request, &ticket).await,
         };
         let response = result.unwrap_or_else(|error| error.response(service));
         if response.is_ok() {

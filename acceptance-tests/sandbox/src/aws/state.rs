@@ -1,4 +1,14 @@
-//! State that moto does not have.
+//! State that moto does not have. The modules have its types, and know no service.
+
+pub(crate) mod auto_scaling_groups;
+pub(crate) mod firewall;
+pub(crate) mod images;
+pub(crate) mod instances;
+pub(crate) mod launch_templates;
+pub(crate) mod load_balancers;
+pub(crate) mod nat_gateways;
+pub(crate) mod snapshots;
+pub(crate) mod target_groups;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::net::Ipv4Addr;
@@ -7,16 +17,18 @@ use std::time::Instant;
 
 use bytes::Bytes;
 
+use self::auto_scaling_groups::{Group, Key};
+use self::firewall::Firewall;
+use self::images::OwnImage;
+use self::instances::Instance;
+use self::launch_templates::LaunchTemplate;
+use self::load_balancers::{Interfaces, LoadBalancer, RemainingInterfaces};
+use self::nat_gateways::NatGateway;
+use self::snapshots::Snapshot;
+use self::target_groups::TargetGroup;
 use super::config::Config;
-use super::ebs::Snapshot;
-use super::ec2::client_tokens::Answered;
-use super::ec2::firewall::Firewall;
-use super::ec2::instances::Instance;
-use super::ec2::nat_gateways::NatGateway;
-use super::ec2::own_images::OwnImage;
-use super::elbv2::load_balancer::{Interfaces, LoadBalancer, RemainingInterfaces};
-use super::elbv2::target_group::TargetGroup;
-use super::request::Request;
+use super::wire::request::Request;
+use super::wire::response::Response;
 
 /// A client token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -75,9 +87,9 @@ pub(crate) struct State {
     /// Registered images by ID.
     pub(crate) own_images: BTreeMap<String, OwnImage>,
     /// By ID.
-    pub(crate) launch_templates: BTreeMap<String, super::ec2::launch_templates::LaunchTemplate>,
+    pub(crate) launch_templates: BTreeMap<String, LaunchTemplate>,
     /// Auto Scaling groups.
-    pub(crate) groups: BTreeMap<super::autoscaling::Key, super::autoscaling::Group>,
+    pub(crate) groups: BTreeMap<Key, Group>,
     /// Accounts in which Auto Scaling has created its default service-linked role.
     pub(crate) autoscaling_roles: BTreeSet<String>,
     /// Why Auto Scaling gets no Spot Instances.
@@ -153,5 +165,34 @@ impl State {
     /// Whether a resource is not visible yet.
     pub(crate) fn is_hidden(&self, id: &str) -> bool {
         self.visible_from.get(id).is_some_and(|from| *from > Instant::now())
+    }
+}
+
+/// The request that used a client token, and its response.
+pub(crate) struct Answered {
+    pub(crate) fingerprint: String,
+    pub(crate) response: Response,
+}
+
+impl State {
+    /// Returns the network interfaces of all load balancers in an account and region.
+    pub(crate) fn load_balancer_interfaces<'a>(
+        &'a self,
+        account: &'a str,
+        region: &'a str,
+    ) -> impl Iterator<Item = Interfaces> + 'a {
+        let existing = self
+            .load_balancers
+            .iter()
+            .filter(move |(_, load_balancer)| load_balancer.account == account && load_balancer.region == region)
+            .map(|(arn, load_balancer)| load_balancer.interfaces(arn));
+        let now = Instant::now();
+        let remaining = self
+            .remaining_interfaces
+            .iter()
+            .filter(move |remaining| remaining.account == account && remaining.region == region && remaining.until > now)
+            .map(|remaining| remaining.interfaces.clone());
+        let classic = self.classic_load_balancers.iter().filter(move |(key, _)| key.0 == account && key.1 == region);
+        existing.chain(classic.map(|(_, interfaces)| interfaces.clone())).chain(remaining)
     }
 }

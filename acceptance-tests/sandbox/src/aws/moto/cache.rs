@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use http::{Method, header};
 
-use crate::aws::response::{AwsError, Response};
+use crate::aws::wire::response::{AwsError, Response};
 
 #[derive(Default)]
 pub(super) struct Cache(Mutex<State>);
