@@ -5,7 +5,9 @@ use std::sync::Arc;
 use http::StatusCode;
 
 use super::cloud::Cloud;
-use super::services::{autoscaling, classic_elb, ebs, ec2, elbv2, iam, permissions, route53, s3, service_quotas, sts};
+use super::services::{
+    autoscaling, budgets, classic_elb, cost_explorer, ebs, ec2, elbv2, iam, permissions, route53, s3, service_quotas, ssm, sts,
+};
 use super::wire::paging;
 use super::wire::request::{Request, Service, WEB_IDENTITY};
 use super::wire::response::{AwsError, Response};
@@ -35,7 +37,8 @@ pub(crate) async fn execute(cloud: &Arc<Cloud>, mut request: Request, ticket: &T
         return classic_elb::execute(cloud, &request, account).await;
     }
     let reviewed = match request.service {
-        Service::AutoScaling | Service::Ebs => true,
+        Service::AutoScaling | Service::Budgets | Service::CostExplorer | Service::Ebs => true,
+        Service::Ssm => ssm::reads_image(&request),
         Service::Ec2 => [ec2::REVIEWED, ec2::launch_templates::ACTIONS].concat().contains(&request.action.as_str()),
         Service::Elbv2 => elbv2::REVIEWED.contains(&request.action.as_str()),
         Service::Iam => iam::REVIEWED.contains(&request.action.as_str()),
@@ -51,6 +54,9 @@ pub(crate) async fn execute(cloud: &Arc<Cloud>, mut request: Request, ticket: &T
     let page = paging::take(&mut request)?;
     let response = match request.service {
         Service::AutoScaling => autoscaling::execute(cloud, &request, account).await,
+        Service::Budgets => budgets::execute(cloud, &request, account),
+        Service::CostExplorer => cost_explorer::execute(cloud, &request, account).await,
+        Service::Ssm => ssm::execute(cloud, &request, account).await,
         Service::Ebs => ebs::execute(cloud, &request, account, ticket).await,
         Service::Ec2 => ec2::execute(cloud, &mut request, account, ticket).await,
         Service::Elbv2 => elbv2::execute(cloud, &mut request, account, ticket).await,

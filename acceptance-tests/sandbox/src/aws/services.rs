@@ -4,7 +4,9 @@
 //! consistency. A service uses another only as AWS does, and never both ways: Auto Scaling launches instances of EC2.
 
 pub(crate) mod autoscaling;
+pub(crate) mod budgets;
 pub(crate) mod classic_elb;
+pub(crate) mod cost_explorer;
 pub(crate) mod ebs;
 pub(crate) mod ec2;
 pub(crate) mod elbv2;
@@ -14,4 +16,5 @@ pub(crate) mod permissions;
 pub(crate) mod route53;
 pub(crate) mod s3;
 pub(crate) mod service_quotas;
+pub(crate) mod ssm;
 pub(crate) mod sts;

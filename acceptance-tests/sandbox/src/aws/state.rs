@@ -1,6 +1,7 @@
 //! State that moto does not have. The modules have its types, and know no service.
 
 pub(crate) mod auto_scaling_groups;
+pub(crate) mod budgets;
 pub(crate) mod firewall;
 pub(crate) mod images;
 pub(crate) mod instances;
@@ -18,6 +19,7 @@ use std::time::Instant;
 use bytes::Bytes;
 
 use self::auto_scaling_groups::{Group, Key};
+use self::budgets::Budget;
 use self::firewall::Firewall;
 use self::images::OwnImage;
 use self::instances::Instance;
@@ -135,6 +137,10 @@ pub(crate) struct State {
     pub(crate) account_blocks_public_buckets: bool,
     /// Content of web servers outside AWS by URL.
     pub(crate) web_pages: HashMap<String, String>,
+    /// By account and name.
+    pub(crate) budgets: BTreeMap<(String, String), Budget>,
+    /// `Active` or `Inactive`, by account and tag key.
+    pub(crate) cost_allocation_tags: HashMap<String, BTreeMap<String, &'static str>>,
     last_load_balancer: u32,
 }
 

@@ -27,9 +27,7 @@ fn invalid(message: impl Into<String>) -> AwsError {
 }
 
 fn json_response(status: StatusCode, body: &Json) -> Response {
-    let mut headers = HeaderMap::new();
-    headers.insert(http::header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    Response { status, headers, body: Bytes::from(body.to_string()) }
+    Response { status, ..Response::json(body) }
 }
 
 pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {

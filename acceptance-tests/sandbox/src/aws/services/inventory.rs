@@ -11,6 +11,7 @@ use crate::aws::cloud::Cloud;
 use crate::aws::error::Error;
 use crate::aws::moto::arns::to_aws_arn;
 use crate::aws::moto::{Caller, ELBV2_VERSION, IAM_VERSION};
+use crate::aws::state::budgets;
 use crate::aws::state::instances::Phase;
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::response::AwsError;
@@ -21,7 +22,7 @@ use crate::aws::wire::xml::Element;
 pub struct Object {
     /// `vpc`, `subnet`, `internet-gateway`, `route-table`, `security-group`, `instance`, `volume`, `network-interface`,
     /// `nat-gateway`, `elastic-ip`, `vpc-endpoint`, `snapshot`, `image`, `load-balancer`, `listener`, `target-group`, `record`, `hosted-zone`,
-    /// `auto-scaling-group`, `launch-template`, `health-check`, `bucket`, `role`, `instance-profile`, `oidc-provider`, `classic-load-balancer`.
+    /// `auto-scaling-group`, `launch-template`, `health-check`, `bucket`, `role`, `instance-profile`, `oidc-provider`, `classic-load-balancer`, `budget`.
     pub kind: String,
     /// ID in the cloud: `vpc-…`, an ARN or the name of a bucket.
     pub id: String,
@@ -122,6 +123,9 @@ pub(crate) async fn list(cloud: &Cloud) -> Result<Vec<Object>, Error> {
         add_roles(cloud, caller, &mut objects).await?;
         add_dns(cloud, caller, &mut objects).await?;
         add_buckets(cloud, caller, &mut objects).await?;
+    }
+    for ((account, name), budget) in &cloud.state().budgets {
+        objects.push(object("budget", Caller { account, region: "" }, &budgets::arn(account, name), name, budget.tags.clone()));
     }
     objects.sort();
     Ok(objects)
@@ -293,7 +297,7 @@ async fn add_buckets(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object
     for bucket in tree.all("Bucket") {
         let name = bucket.text_of("Name");
         let region = cloud.state().buckets.get(name).map(|bucket| bucket.region.clone()).unwrap_or_default();
-        let tags = s3::tags(cloud, caller, name).await.into_iter().collect();
+        let tags = s3::tags::of(cloud, caller, name).await;
         objects.push(object("bucket", Caller { region: &region, ..caller }, name, name, tags));
     }
     Ok(())

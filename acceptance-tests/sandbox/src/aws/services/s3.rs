@@ -2,6 +2,7 @@
 
 mod policy;
 pub(crate) mod public;
+pub(crate) mod tags;
 mod uploads;
 
 use std::time::Instant;
@@ -45,6 +46,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "ListMultipartUploads",
     "ListObjectVersions",
     "ListObjectsV2",
+    "ListTagsForResource",
     "PutBucketEncryption",
     "PutBucketLifecycleConfiguration",
     "PutBucketPolicy",
@@ -53,12 +55,17 @@ pub(crate) const REVIEWED: &[&str] = &[
     "PutBucketVersioning",
     "PutObject",
     "PutPublicAccessBlock",
+    "TagResource",
+    "UntagResource",
     "UploadPart",
 ];
 
 pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
     if request.action == s3_actions::ACCOUNT_BLOCK {
         return public::of_account(cloud, &request.headers);
+    }
+    if s3_actions::TAGS.contains(&request.action.as_str()) {
+        return tags::execute(cloud, request, account).await;
     }
     if request.action != "CreateBucket"
         && let Some(elsewhere) = redirect(cloud, request)
@@ -97,7 +104,8 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
             {
                 return Err(AwsError::new("AccessDenied", "Access Denied").with_status(StatusCode::FORBIDDEN));
             }
-            Ok(with_root_name(&request.action, response))
+            let response = with_root_name(&request.action, response);
+            Ok(if request.action == "GetBucketEncryption" && response.is_ok() { with_blocked_types(response) } else { response })
         }
     }
 }
@@ -156,6 +164,15 @@ fn with_root_name(action: &str, response: Response) -> Response {
         return response;
     }
     (*name).clone_into(&mut tree.name);
+    response.replaced(&tree)
+}
+
+/// S3 blocks SSE-C unless a rule says otherwise (hashicorp/terraform-provider-aws#47320).
+fn with_blocked_types(response: Response) -> Response {
+    let mut tree = response.tree();
+    for rule in tree.elements_mut().filter(|rule| rule.child("BlockedEncryptionTypes").is_none()) {
+        rule.push(Element::new("BlockedEncryptionTypes").leaf("EncryptionType", "SSE-C"));
+    }
     response.replaced(&tree)
 }
 
@@ -231,24 +248,11 @@ async fn create(cloud: &Cloud, request: &Request, account: &str) -> Result<Respo
         };
         if is_new {
             set_defaults(cloud, caller(request, account), &request.bucket).await?;
-            set_tags(cloud, caller(request, account), request).await?;
+            // moto ignores the tags in the request.
+            tags::set(cloud, caller(request, account), &request.bucket, &tags::read(&request.tree())).await?;
         }
     }
     Ok(response)
-}
-
-/// Sets the tags in a `CreateBucket` request, which moto ignores.
-async fn set_tags(cloud: &Cloud, caller: Caller<'_>, request: &Request) -> Result<(), AwsError> {
-    let tree = request.tree();
-    let all = tree.all("Tag");
-    if all.is_empty() {
-        return Ok(());
-    }
-    let copy = |tag: &Element| Element::new("Tag").leaf("Key", tag.text_of("Key")).leaf("Value", tag.text_of("Value"));
-    let set = all.iter().fold(Element::new("TagSet"), |set, tag| set.node(copy(tag)));
-    let body = Element::new("Tagging").node(set).document();
-    cloud.moto.rest("s3", caller, Method::PUT, &format!("/{}?tagging", request.bucket), body).await?;
-    Ok(())
 }
 
 /// Sets the defaults of new buckets: encryption, and blocked public access.
@@ -358,11 +362,4 @@ async fn put_replication(cloud: &Cloud, request: &Request, account: &str) -> Res
         return Err(AwsError::new("InvalidArgument", format!("Invalid role: `{role}` does not exist or cannot be used yet")));
     }
     cloud.moto.forward(request, account).await
-}
-
-/// Returns the tags of a bucket.
-pub(crate) async fn tags(cloud: &Cloud, caller: Caller<'_>, bucket: &str) -> Vec<(String, String)> {
-    let tree = cloud.moto.rest("s3", caller, Method::GET, &format!("/{bucket}?tagging"), String::new()).await;
-    let tree = tree.unwrap_or_else(|_| Element::new("Tagging"));
-    tree.all("Tag").iter().map(|tag| (tag.text_of("Key").to_owned(), tag.text_of("Value").to_owned())).collect()
 }

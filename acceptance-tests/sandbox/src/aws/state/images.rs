@@ -11,6 +11,9 @@ pub(crate) const OFFICIAL_OWNER: &str = "540036508848";
 /// Account with newer images of the same names. The provider must not use them.
 pub(crate) const LOOK_ALIKE_OWNER: &str = "666600006666";
 
+/// Account of Amazon, which owns the images of Amazon Linux.
+pub(crate) const AMAZON_OWNER: &str = "137112412989";
+
 /// An image in one region.
 #[derive(Clone, Debug)]
 pub(crate) struct Image {
@@ -20,7 +23,10 @@ pub(crate) struct Image {
     /// `x86_64` or `arm64`.
     pub(crate) architecture: &'static str,
     pub(crate) region: String,
-    pub(crate) talos_version: String,
+    /// `None` for Amazon Linux.
+    pub(crate) talos_version: Option<String>,
+    /// Size of the root volume.
+    pub(crate) root_disk_gib: u32,
     /// Schematic of a registered image.
     pub(crate) schematic: Option<String>,
     pub(crate) created: &'static str,
@@ -46,11 +52,30 @@ impl Image {
             owner: "self",
             architecture,
             region: region.to_owned(),
-            talos_version: disk.talos,
+            talos_version: Some(disk.talos),
+            root_disk_gib: TALOS_DISK_GIB,
             schematic: Some(disk.schematic),
             created: TODAY,
             deprecated_from: two_years_after(TODAY),
             boot_mode,
+        }
+    }
+
+    /// Creates the latest image of Amazon Linux 2023. Its user guide has the sizes and boot modes.
+    fn amazon_linux(region: &str, architecture: &'static str, boot_mode: &'static str) -> Self {
+        let name = format!("al2023-ami-2023.9.20251020.0-kernel-6.1-{architecture}");
+        Self {
+            id: format!("ami-0{}", &hex(format!("{region}/{name}").as_bytes())[..16]),
+            name,
+            owner: AMAZON_OWNER,
+            architecture,
+            region: region.to_owned(),
+            talos_version: None,
+            root_disk_gib: 8,
+            schematic: None,
+            created: TODAY,
+            deprecated_from: two_years_after(TODAY),
+            boot_mode: Some(boot_mode),
         }
     }
 
@@ -86,13 +111,14 @@ fn boot_mode(version: &str) -> Option<&'static str> {
 /// Root device of the images.
 pub(crate) const ROOT_DEVICE: &str = "/dev/xvda";
 
-/// Size of the root volume.
-pub(crate) const ROOT_DISK_GIB: u32 = 20;
+/// Size of the root volume in the images of Talos.
+const TALOS_DISK_GIB: u32 = 20;
 
-/// Returns all images: each version, region and architecture, from both owners.
+/// Returns the public images of each region and architecture: Amazon Linux, and each version of Talos from both owners.
 pub(crate) fn all_images(versions: &[String], regions: &[String]) -> Vec<Image> {
     let mut images = Vec::new();
     for region in regions {
+        images.extend([("x86_64", "uefi-preferred"), ("arm64", "uefi")].map(|(it, mode)| Image::amazon_linux(region, it, mode)));
         for version in versions {
             for (suffix, architecture) in [("amd64", "x86_64"), ("arm64", "arm64")] {
                 let name = format!("talos-{version}-{region}-{suffix}");
@@ -105,7 +131,8 @@ pub(crate) fn all_images(versions: &[String], regions: &[String]) -> Vec<Image> 
                         owner,
                         architecture,
                         region: region.clone(),
-                        talos_version: version.clone(),
+                        talos_version: Some(version.clone()),
+                        root_disk_gib: TALOS_DISK_GIB,
                         schematic: None,
                         created,
                         deprecated_from: two_years_after(created),
@@ -158,7 +185,7 @@ mod tests {
         let images = all_images(&["v1.8.0".to_owned(), "v1.13.9".to_owned()], &["us-east-1".to_owned()]);
         let deprecated: Vec<_> = images.iter().filter(|image| image.is_deprecated()).collect();
         assert!(!deprecated.is_empty());
-        assert!(deprecated.iter().all(|image| image.talos_version == "v1.8.0" && image.owner == OFFICIAL_OWNER));
+        assert!(deprecated.iter().all(|image| image.talos_version.as_deref() == Some("v1.8.0") && image.owner == OFFICIAL_OWNER));
     }
 
     #[test]

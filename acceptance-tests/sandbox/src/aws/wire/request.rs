@@ -15,10 +15,13 @@ use crate::hash::hex;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Service {
     AutoScaling,
+    Budgets,
+    CostExplorer,
     Ebs,
     Ec2,
     Elbv2,
     Iam,
+    Ssm,
     Sts,
     S3,
     Route53,
@@ -79,7 +82,7 @@ impl Request {
             Service::S3 => request.read_s3(path, query),
             Service::Route53 => route53_actions::name(&request.method, path).clone_into(&mut request.action),
             Service::Ebs => ebs_actions::name(&request.method, path).clone_into(&mut request.action),
-            Service::Other => request.read_other(),
+            Service::Budgets | Service::CostExplorer | Service::Ssm | Service::Other => request.read_other(),
             _ => {
                 let body = String::from_utf8_lossy(&request.body).into_owned();
                 request.parameters = Parameters::parse(if body.is_empty() { query } else { &body });
@@ -90,6 +93,12 @@ impl Request {
     }
 
     fn read_s3(&mut self, path: &str, query: &str) {
+        if self.headers.contains_key("x-amz-account-id")
+            && let Some((action, bucket)) = s3_actions::on_tags(&self.method, &decode_path(path))
+        {
+            (self.action, self.bucket) = (action.to_owned(), bucket.to_owned());
+            return;
+        }
         let host = self.headers.get(http::header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
         let host = host.rsplit_once(':').map_or(host, |(host, _)| host);
         // Virtual-hosted style: `BUCKET.localhost` or `BUCKET.127.0.0.1`.
@@ -162,6 +171,11 @@ impl Request {
         digest(format!("{kept:?}").as_bytes())
     }
 
+    /// Returns the body of a JSON protocol, or `Null` if it is not JSON.
+    pub(crate) fn json(&self) -> Json {
+        serde_json::from_slice(&self.body).unwrap_or_default()
+    }
+
     /// Returns the body as a tree, or an empty element if it is not XML.
     pub(crate) fn tree(&self) -> Element {
         Element::parse(&self.body).unwrap_or_default()
@@ -203,6 +217,9 @@ impl Scope {
     fn service(&self) -> Service {
         match self.service.as_str() {
             "autoscaling" => Service::AutoScaling,
+            "budgets" => Service::Budgets,
+            "ce" => Service::CostExplorer,
+            "ssm" => Service::Ssm,
             "ebs" => Service::Ebs,
             "ec2" => Service::Ec2,
             "elasticloadbalancing" => Service::Elbv2,

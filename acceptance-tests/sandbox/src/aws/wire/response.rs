@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::request::Service;
 use super::xml::Element;
@@ -25,6 +25,13 @@ impl Response {
         let mut headers = HeaderMap::new();
         headers.insert(http::header::CONTENT_TYPE, HeaderValue::from_static("text/xml;charset=UTF-8"));
         Self { status: StatusCode::OK, headers, body: Bytes::from(element.document()) }
+    }
+
+    /// Creates a response with a JSON document.
+    pub(crate) fn json(document: &Json) -> Self {
+        let mut headers = HeaderMap::new();
+        headers.insert(http::header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        Self { status: StatusCode::OK, headers, body: Bytes::from(document.to_string()) }
     }
 
     pub(crate) fn is_ok(&self) -> bool {
@@ -109,16 +116,14 @@ impl AwsError {
     }
 
     fn json(&self) -> Response {
-        let mut headers = HeaderMap::new();
-        headers.insert(http::header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        headers.extend(HeaderValue::from_str(&self.code).ok().map(|code| (HeaderName::from_static(ERROR_TYPE), code)));
-        let body = json!({ "Message": self.message }).to_string();
-        Response { status: self.status, headers, body: Bytes::from(body) }
+        let mut response = Response::json(&json!({ "__type": self.code, "Message": self.message }));
+        response.headers.extend(HeaderValue::from_str(&self.code).ok().map(|code| (HeaderName::from_static(ERROR_TYPE), code)));
+        Response { status: self.status, ..response }
     }
 
     /// Returns the error as a response of a service.
     pub(crate) fn response(&self, service: Service) -> Response {
-        if service == Service::Ebs {
+        if matches!(service, Service::Budgets | Service::CostExplorer | Service::Ebs | Service::Ssm) {
             return self.json();
         }
         let request_id = "5b0ca1e1-7d0c-4a53-9d51-5a4db0c5a4d8";

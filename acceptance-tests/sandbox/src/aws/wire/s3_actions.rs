@@ -74,3 +74,13 @@ pub(crate) fn name(method: &Method, bucket: &str, key: &str, query: &str, header
 
 /// Path of `GetPublicAccessBlock` of S3 Control.
 const ACCOUNT: &str = "/v20180820/configuration/publicAccessBlock";
+
+/// The actions of S3 Control on tags, for GET, POST and DELETE.
+pub(crate) const TAGS: [&str; 3] = ["ListTagsForResource", "TagResource", "UntagResource"];
+
+/// Returns the action and the bucket of a request to S3 Control for the tags of a bucket.
+pub(crate) fn on_tags<'p>(method: &Method, path: &'p str) -> Option<(&'static str, &'p str)> {
+    let bucket = path.strip_prefix("/v20180820/tags/arn:aws:s3:::")?;
+    let column = [Method::GET, Method::POST, Method::DELETE].iter().position(|known| known == method)?;
+    Some((TAGS[column], bucket))
+}

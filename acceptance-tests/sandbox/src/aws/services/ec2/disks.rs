@@ -2,7 +2,7 @@
 
 use super::visibility;
 use crate::aws::cloud::{Cloud, caller};
-use crate::aws::state::images::{ROOT_DEVICE, ROOT_DISK_GIB};
+use crate::aws::state::images::{Image, ROOT_DEVICE};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::AwsError;
 
@@ -10,7 +10,7 @@ use crate::aws::wire::response::AwsError;
 const VOLUME_TYPES: [&str; 7] = ["gp2", "gp3", "io1", "io2", "sc1", "st1", "standard"];
 
 /// Validates the disks of new instances.
-pub(crate) fn check(request: &Request) -> Result<(), AwsError> {
+pub(crate) fn check(request: &Request, image: &Image) -> Result<(), AwsError> {
     for mapping in request.parameters.structures("BlockDeviceMapping") {
         if let Some(kind) = mapping.get("Ebs.VolumeType").filter(|kind| !VOLUME_TYPES.contains(kind)) {
             return Err(AwsError::new("InvalidParameterValue", format!("Invalid value '{kind}' for VolumeType.")));
@@ -26,12 +26,13 @@ pub(crate) fn check(request: &Request) -> Result<(), AwsError> {
             return Err(AwsError::new("InvalidParameterCombination", message));
         }
         let size = mapping.get("Ebs.VolumeSize").map(|size| size.parse::<u32>().unwrap_or(0));
-        if root && size.is_some_and(|size| size < ROOT_DISK_GIB) {
+        if root && size.is_some_and(|size| size < image.root_disk_gib) {
             return Err(AwsError::new(
                 "InvalidBlockDeviceMapping",
                 format!(
-                    "Volume of size {}GB is smaller than snapshot 'snap-0sandbox', expect size>= {ROOT_DISK_GIB}GB",
-                    size.unwrap_or_default()
+                    "Volume of size {}GB is smaller than snapshot 'snap-0sandbox', expect size>= {}GB",
+                    size.unwrap_or_default(),
+                    image.root_disk_gib
                 ),
             ));
         }

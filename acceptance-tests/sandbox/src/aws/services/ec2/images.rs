@@ -1,7 +1,7 @@
 //! `DescribeImages` for public images.
 
 use crate::aws::cloud::Cloud;
-use crate::aws::state::images::{Image, ROOT_DEVICE, ROOT_DISK_GIB, find};
+use crate::aws::state::images::{Image, ROOT_DEVICE, find};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
@@ -62,7 +62,7 @@ pub(crate) fn describe(cloud: &Cloud, request: &Request) -> Result<Response, Aws
 }
 
 fn item(image: &Image) -> Element {
-    let disk = Element::new("ebs").leaf("volumeSize", &ROOT_DISK_GIB.to_string()).leaf("encrypted", "false");
+    let disk = Element::new("ebs").leaf("volumeSize", &image.root_disk_gib.to_string()).leaf("encrypted", "false");
     properties(&image.id, &image.name, image.owner, image.architecture, image.boot_mode, disk)
         .leaf("imageState", "available")
         .leaf("creationDate", image.created)

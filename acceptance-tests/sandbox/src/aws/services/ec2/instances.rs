@@ -27,9 +27,12 @@ pub(crate) fn schedule_start(cloud: &Arc<Cloud>, started: instance_host::Instanc
         }
         instance.phase = Phase::Running;
         instance.public_from = Some(Instant::now() + cloud.config.timing.public_address_after);
-        instance.on_host = true;
-        // Called with the state locked, so that the instance cannot be terminated before it has started.
-        cloud.host.started(started);
+        // Only Talos is simulated. Instances of other images run nothing.
+        instance.on_host = started.talos_version.is_some();
+        if instance.on_host {
+            // Called with the state locked, so that the instance cannot be terminated before it has started.
+            cloud.host.started(started);
+        }
     });
 }
 

@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::{disks, instances, interfaces, own_images, profiles, visibility, zones};
 use crate::aws::cloud::{Cloud, caller};
-use crate::aws::state::images::{self, Image, ROOT_DEVICE, ROOT_DISK_GIB};
+use crate::aws::state::images::{self, Image, ROOT_DEVICE};
 use crate::aws::state::instances::{Association, Instance, Phase};
 use crate::aws::state::{Token, UsedToken};
 use crate::aws::wire::request::Request;
@@ -46,11 +46,11 @@ pub(crate) async fn run(cloud: &Arc<Cloud>, request: &mut Request, account: &str
     check_type(cloud, request, account, &image).await?;
     let placement = Placement::check(cloud, request, account, count).await?;
     zones::check_offered(cloud, request, account, &placement.zone).await?;
-    disks::check(request)?;
+    disks::check(request, &image)?;
     check_metadata_options(request)?;
     profiles::check(cloud, request, account).await?;
     check_quota(cloud, request, account, count)?;
-    set_defaults(request);
+    set_defaults(request, &image);
 
     let response = cloud.moto.forward(request, account).await?;
     if !response.is_ok() {
@@ -75,10 +75,11 @@ pub(crate) async fn run(cloud: &Arc<Cloud>, request: &mut Request, account: &str
 
 /// Validates a request without running an instance. Leaves out what depends on the moment, such as quotas and capacity.
 pub(crate) async fn check(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
-    check_type(cloud, request, account, &image(cloud, request, account)?).await?;
+    let image = image(cloud, request, account)?;
+    check_type(cloud, request, account, &image).await?;
     Placement::check(cloud, request, account, 0).await?;
     profiles::check(cloud, request, account).await?;
-    disks::check(request)?;
+    disks::check(request, &image)?;
     check_metadata_options(request)
 }
 
@@ -296,7 +297,7 @@ fn check_quota(cloud: &Cloud, request: &Request, account: &str, count: usize) ->
 }
 
 /// Sets EC2's defaults where moto's differ.
-fn set_defaults(request: &mut Request) {
+fn set_defaults(request: &mut Request, image: &Image) {
     let mut set = Vec::new();
     for (_, prefix) in request.parameters.entries("BlockDeviceMapping") {
         let key = format!("{prefix}.Ebs.DeleteOnTermination");
@@ -306,7 +307,7 @@ fn set_defaults(request: &mut Request) {
         }
         let size = format!("{prefix}.Ebs.VolumeSize");
         if is_root && request.parameters.get(&size).is_none() {
-            set.push((size, ROOT_DISK_GIB.to_string()));
+            set.push((size, image.root_disk_gib.to_string()));
         }
     }
     for (_, prefix) in request.parameters.entries("NetworkInterface") {
@@ -380,7 +381,7 @@ fn record_instance(
         user_data,
         image_id: image.id.clone(),
         image_name: image.name.clone(),
-        talos_version: Some(image.talos_version.clone()),
+        talos_version: image.talos_version.clone(),
         schematic: image.schematic.clone(),
         region: request.region.clone(),
         zone,
