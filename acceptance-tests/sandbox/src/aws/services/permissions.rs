@@ -132,7 +132,9 @@ fn required(request: &Request, account: &str) -> Vec<Permission> {
         }
         Service::S3 => s3(request, account),
         Service::Route53 => vec![Permission::new(format!("route53:{action}"))],
-        Service::Other => vec![Permission::new(format!("{}:{action}", request.service_name))],
+        Service::Budgets | Service::CostExplorer | Service::Ssm | Service::Other => {
+            vec![Permission::new(format!("{}:{action}", request.service_name))]
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use super::{visibility, vpc_endpoints};
+use super::{nat_gateways, visibility, vpc_endpoints};
 use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;

@@ -3,7 +3,7 @@
 //! The algorithm of the parts must be that of the upload, and the last request must repeat the checksums of all parts. Source: the S3 API
 //! reference, `CreateMultipartUpload` and `CompleteMultipartUpload`. moto checks neither.
 
-use http::{HeaderMap, HeaderName, HeaderValue};
+use http::{HeaderMap, HeaderName};
 
 use crate::aws::cloud::Cloud;
 use crate::aws::wire::parameters::Parameters;
