@@ -45,5 +45,5 @@ if command -v docker >/dev/null; then
   docker network ls "${dev_objects[@]}" | xargs -r docker network rm >/dev/null
 fi
 
-rm -rf .build/dev $environment/.terraform $environment/.terraform.lock.hcl $environment/.terraform.tfstate.lock.info \
+rm -rf .build/dev $environment/.terraform $environment/.terraform.tfstate.lock.info \
   $environment/terraform.tfstate* $environment/crash.log

@@ -9,7 +9,9 @@ Builds the provider into a filesystem mirror and writes a CLI configuration that
 
 usage: scripts/mirror.sh [DIRECTORY]    default: .build/mirror
 
-Prints the variable to export. After each new build, delete .terraform.lock.hcl and run `init` again: the checksum has changed.
+Prints the variable to export. Each build has another checksum. Add it to an existing .terraform.lock.hcl before you run `init` again:
+
+  terraform providers lock -fs-mirror=DIRECTORY inferadb/inferadb
 
 environment variables:
   INFERADB_PROVIDER  an existing provider binary to use instead of building one

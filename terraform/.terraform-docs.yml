@@ -1,4 +1,4 @@
-# Format of the generated part of each module's README: `make module-docs`.
+# Format of the generated part of each module's README: `make docs`.
 formatter: markdown table
 
 content: |-

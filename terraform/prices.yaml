@@ -1,4 +1,4 @@
-# Inputs of docs/cost-estimation.md. After a change, run `make costs`.
+# Inputs of docs/cost-estimation.md. After a change, run `make docs`.
 
 # AWS' list prices in US dollars for Linux in us-east-1 and us-west-2, from the end of 2024.
 instance_types:
@@ -6,7 +6,7 @@ instance_types:
   t3.xlarge: { hour: 0.1664, vcpus: 4, alias: medium }
   t3.2xlarge: { hour: 0.3328, vcpus: 8, alias: large }
   t4g.micro: { hour: 0.0084, vcpus: 2 }
-spot_share: 0.3 # of the On-Demand price. The architecture document assumes it. The real price changes with demand
+spot_share: 0.3 # of the On-Demand price. An assumption: the real price changes with demand
 hour:
   load_balancer: 0.0225
   nat_gateway: 0.045

@@ -25,6 +25,9 @@ jobs:
           terraform_version: 1.11.4
           terraform_wrapper: false
       - run: make mirror .build/bin/helm # before the build can read any credentials
+      - name: Add the checksum of this build to the lock file
+        run: terraform get && terraform providers lock -fs-mirror=../../../.build/mirror inferadb/inferadb
+        working-directory: terraform/environments/staging
       - run: printenv ACCOUNT_TFVARS >terraform/environments/staging/account.auto.tfvars
         env:
           ACCOUNT_TFVARS: ${{ vars.ACCOUNT_TFVARS }}

@@ -1,4 +1,4 @@
-# Values for a laptop. If you change them, update docs/environment-parity.md too: a test compares both.
+# Values for a laptop. If you change them, run `make docs` to update docs/environment-parity.md.
 
 # `flux inferadb new-region` reads these CIDR blocks, to choose others.
 regions = {

@@ -77,6 +77,7 @@ module "tailscale" {
   auth_key_parameter   = var.tailscale.auth_key_parameter
 }
 
+# terraform/account activates the cost allocation tag for all environments.
 module "cost_alerts" {
   source = "../../modules/cost-alerts"
 
@@ -84,5 +85,4 @@ module "cost_alerts" {
   monthly_limit = var.costs.monthly_limit
   emails        = var.costs.emails
   urgent_emails = var.costs.urgent_emails
-  activate_tag  = false # terraform/account activates it for all environments
 }

@@ -1,4 +1,4 @@
-# Values of staging. If you change them, update docs/environment-parity.md too: a test compares both.
+# Values of staging. If you change them, run `make docs` to update docs/environment-parity.md.
 # For a disaster recovery drill, `-var-file=drill.tfvars` adds a second region.
 
 # Create account.auto.tfvars next to this file, which Git ignores, with the values of your account:

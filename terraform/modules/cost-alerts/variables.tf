@@ -63,9 +63,9 @@ variable "tag_key" {
 }
 
 variable "activate_tag" {
-  description = "Whether to activate the cost allocation tag. This is needed once per account, and in an organization only the management account can do it."
+  description = "Whether to activate the cost allocation tag. This is needed once per account, and in an organization only the management account can do it. A destroy deactivates the tag for all budgets of the account."
   type        = bool
-  default     = true
+  default     = false
 }
 
 variable "tags" {

@@ -1,4 +1,4 @@
-# Creates all resources, then plans again. Needs an AWS account or a fake provider.
+# Creates all resources, then plans again. Needs an AWS account.
 
 provider "aws" {
   region = "us-east-1"
@@ -34,11 +34,11 @@ run "has_retention_margin_and_requires_tls" {
 }
 
 run "plan_without_changes" {
-  # If the plan contained changes, these values would be unknown and the assertion would fail.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
   command = plan
   assert {
     condition     = output.role_arns["loki"] != "" && aws_s3_bucket.this["loki"].id != ""
-    error_message = "The second plan must not contain changes."
+    error_message = "The second plan must not replace resources."
   }
 }
 

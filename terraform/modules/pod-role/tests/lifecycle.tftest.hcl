@@ -1,4 +1,4 @@
-# Creates all resources, then plans again. Needs an AWS account or a fake provider.
+# Creates all resources, then plans again. Needs an AWS account.
 
 provider "aws" {
   region = "us-east-1"
@@ -9,7 +9,7 @@ variables {
   oidc_provider_arn = "arn:aws:iam::123456789012:oidc-provider/oidc.example.com/demo"
   namespace         = "velero"
   service_account   = "backup"
-  policies          = { bucket = "{\"Version\":\"2012-10-17\",\"Statement\":[]}" }
+  policies          = { bucket = "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::example-backups/*\"}]}" }
 }
 
 run "create" {
@@ -23,10 +23,10 @@ run "create" {
 }
 
 run "plan_without_changes" {
-  # If the plan contained changes, this value would be unknown and the assertion would fail.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
   command = plan
   assert {
     condition     = output.arn != ""
-    error_message = "The second plan must not contain changes."
+    error_message = "The second plan must not replace resources."
   }
 }

@@ -52,10 +52,10 @@ run "create" {
 }
 
 run "plan_without_changes" {
-  # If the plan contained changes, these values would be unknown and the assertion would fail.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
   command = plan
   assert {
     condition     = alltrue([for node in values(output.nodes) : node.instance_id != ""]) && output.endpoint != ""
-    error_message = "The second plan must not contain changes."
+    error_message = "The second plan must not replace resources."
   }
 }

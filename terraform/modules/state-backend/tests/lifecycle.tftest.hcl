@@ -1,4 +1,4 @@
-# Creates all resources, then plans again. Needs an AWS account or a fake provider.
+# Creates all resources, then plans again. Needs an AWS account.
 
 provider "aws" {
   region = "us-east-1"
@@ -25,10 +25,10 @@ run "create" {
 }
 
 run "plan_without_changes" {
-  # If the plan contained changes, these values would be unknown and the assertion would fail.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
   command = plan
   assert {
     condition     = output.kms_key_arn != ""
-    error_message = "The second plan must not contain changes."
+    error_message = "The second plan must not replace resources."
   }
 }

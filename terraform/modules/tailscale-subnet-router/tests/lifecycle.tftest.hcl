@@ -1,4 +1,4 @@
-# Creates all resources, then plans again. Needs an AWS account or a fake provider.
+# Creates all resources, then plans again. Needs an AWS account.
 
 provider "aws" {
   region = "us-east-1"
@@ -6,13 +6,21 @@ provider "aws" {
 
 variables {
   name               = "test-nyc1"
-  network_id         = "vpc-0123456789abcdef0"
-  subnet_ids         = { us-east-1a = "subnet-0123456789abcdef0", us-east-1b = "subnet-0123456789abcdef1" }
   routes             = ["10.10.0.0/16", "10.244.0.0/16"]
   auth_key_parameter = "/inferadb/test/tailscale"
 }
 
+run "network" {
+  module {
+    source = "./tests/network"
+  }
+}
+
 run "create" {
+  variables {
+    network_id = run.network.network_id
+    subnet_ids = run.network.subnet_ids
+  }
   assert {
     condition     = length(output.instance_ids) == 2
     error_message = "Each subnet must have a router: ${jsonencode(output.instance_ids)}"
@@ -28,10 +36,14 @@ run "create" {
 }
 
 run "plan_without_changes" {
-  # If the plan contained changes, these values would be unknown and the assertion would fail.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
   command = plan
+  variables {
+    network_id = run.network.network_id
+    subnet_ids = run.network.subnet_ids
+  }
   assert {
     condition     = alltrue([for id in values(output.instance_ids) : id != ""])
-    error_message = "The second plan must not contain changes."
+    error_message = "The second plan must not replace resources."
   }
 }

@@ -46,14 +46,14 @@ run "create" {
 }
 
 run "plan_without_changes" {
-  # If the plan contained changes, these values would be unknown and the assertion would fail.
+  # The assertion only detects replacements. `terraform test -verbose` prints the plan, and `make test` requires it to be empty.
   command = plan
   variables {
     region_id = run.region.id
   }
   assert {
     condition     = alltrue([for node in values(output.nodes) : node.instance_id != "" && node.reboots == 0]) && output.endpoint != ""
-    error_message = "The second plan must not contain changes."
+    error_message = "The second plan must not replace resources."
   }
 }
 

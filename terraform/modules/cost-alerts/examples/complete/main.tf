@@ -19,5 +19,4 @@ module "staging" {
   environment   = "staging"
   monthly_limit = 600
   emails        = ["platform-team@inferadb.com"]
-  activate_tag  = false # already activated above
 }

@@ -7,16 +7,11 @@ provider "aws" {
 variable "network_id" {
   description = "ID of the VPC: the output `network_id` of the module `region`."
   type        = string
-  default     = "vpc-0123456789abcdef0"
 }
 
 variable "subnet_ids" {
   description = "Subnets of the routers: two of the output `subnet_ids` of the module `region`."
   type        = map(string)
-  default = {
-    us-east-1a = "subnet-0123456789abcdef0"
-    us-east-1b = "subnet-0123456789abcdef1"
-  }
 }
 
 module "routers" {
