@@ -14,9 +14,6 @@ updates:
   - package-ecosystem: pip
     directory: /acceptance-tests/sandbox/moto
     schedule: { interval: weekly }
-  - package-ecosystem: npm
-    directory: /acceptance-tests/tools/cloud-schemas
-    schedule: { interval: weekly }
   - package-ecosystem: terraform
     directories: [/terraform/modules/*, /terraform/environments/*, /terraform/account]
     schedule: { interval: weekly }

@@ -1,30 +1,64 @@
-//! The tree as a user has it in an AWS account: with `account.auto.tfvars`, and with the provider `hashicorp/aws`, which is fake here.
-
-use std::fs;
+//! `terraform/account`.
 
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;
 
-use crate::fake_aws_provider::FakeAwsProvider;
-use crate::tree::Tree;
+use crate::page::commands;
+use crate::tree::{Tree, read};
 
-/// The file with the user's own values, next to `terraform.tfvars`.
-pub(crate) const FILE: &str = "account.auto.tfvars";
+const ACCOUNT: &str = "account";
 
-/// The sandbox's account. Terraform connects from loopback, not through the subnet routers.
-pub(crate) const VALUES: &str = r#"
-allowed_account_ids          = ["123456789012"]
-kubernetes_api_allowed_cidrs = ["127.0.0.0/8"]
-talos_api_allowed_cidrs      = ["127.0.0.0/8"]
-"#;
+/// An error after the bucket's creation taints it, and `prevent_destroy` refuses to replace it. The README has the remedy.
+async fn fail_and_recover(tree: &Tree) {
+    let denial = tree.sandbox.deny("s3", "GetBucketAcl");
+    // The other resources would only add waiting.
+    tree.apply(ACCOUNT, &["-target=module.state_backend.aws_s3_bucket.this"]).await.fails().says(&["AccessDenied"]);
+    tree.sandbox.ledger().withdraw(denial);
+    tree.plan(ACCOUNT, &[]).await.fails().says(&["Instance cannot be destroyed"]);
 
-/// Starts a sandbox and a fake `hashicorp/aws`, and copies the tree. The fake provider runs until its value is dropped.
-pub(crate) async fn tree_in_account(kind: Kind, install: Install) -> (Tree, FakeAwsProvider) {
-    let mut tree = Tree::start(kind, install).await;
-    let aws = FakeAwsProvider::start().await;
-    tree.set("TF_REATTACH_PROVIDERS", aws.reattach(kind));
-    for environment in ["staging", "production"] {
-        fs::write(tree.path().join("terraform/environments").join(environment).join(FILE), VALUES).unwrap();
+    let documented = commands(&read("terraform/account/README.md"));
+    let untaint = documented.iter().find(|command| command.starts_with("terraform untaint ")).expect("the README has no remedy");
+    tree.run(ACCOUNT, &untaint.split(' ').skip(1).collect::<Vec<_>>()).await.succeeds();
+}
+
+/// Without their key, no states could be read.
+async fn assert_protected(tree: &Tree) {
+    tree.destroy(ACCOUNT, &[]).await.fails().says(&["prevent_destroy", "cannot be destroyed"]);
+    for kept in
+        ["module.state_backend.aws_kms_key.this", "module.state_backend.aws_s3_bucket.this", "module.zone.aws_route53_zone.this"]
+    {
+        tree.destroy(ACCOUNT, &[&format!("-target={kept}")]).await.fails().says(&["prevent_destroy", kept]);
     }
-    (tree, aws)
+}
+
+async fn create_protect_and_destroy(kind: Kind) {
+    let tree = Tree::with_aws(kind, Install::Nothing).await;
+    let values = "state_bucket = \"inferadb-test-states\"\nzone = \"example.com\"\nactivate_cost_tag = true\n";
+    std::fs::write(tree.path().join("terraform/account/terraform.tfvars"), values).unwrap();
+    tree.use_cost_tag().await;
+    tree.get(ACCOUNT).await;
+    fail_and_recover(&tree).await;
+    tree.apply(ACCOUNT, &[]).await.succeeds();
+    assert_eq!(tree.cost_tag_status().await, "Active");
+    assert_protected(&tree).await;
+    tree.plan(ACCOUNT, &[]).await.is_empty_plan();
+    tree.allow_destroy();
+    tree.destroy(ACCOUNT, &[]).await.succeeds();
+    tree.assert_empty().await;
+}
+
+mod with_hashicorp_aws {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Terraform, Python and hashicorp/aws"]
+    async fn terraform() {
+        create_protect_and_destroy(Kind::Terraform).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs OpenTofu, Python and hashicorp/aws"]
+    async fn opentofu() {
+        create_protect_and_destroy(Kind::OpenTofu).await;
+    }
 }

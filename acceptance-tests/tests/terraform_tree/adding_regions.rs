@@ -1,40 +1,29 @@
 //! Follows the steps in `docs/adding-regions.md`.
 
 use std::fs;
-use std::path::PathBuf;
 
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use ipnet::Ipv4Net;
+use test_support::{built, regions, repository};
 use tokio::process::Command;
 
-use crate::account::tree_in_account;
-use crate::environments::settings_on_aws;
 use crate::page::{commands, fenced_blocks, table, without_backticks};
-use crate::regions;
-use crate::tree::{cluster_settings, copy, directories, files, read};
+use crate::settings;
+use crate::tree::{Tree, copy, directories, files, read};
 
 const STAGING: &str = "environments/staging";
 
-/// The Flux plugin, which is built into the same directory as this program.
-fn plugin() -> PathBuf {
-    let this = std::env::current_exe().unwrap();
-    let plugin = this.ancestors().skip(1).take(2).map(|directory| directory.join("flux-inferadb")).find(|path| path.is_file());
-    plugin.unwrap_or_else(|| panic!("no flux-inferadb beside {}: run `cargo build --workspace --bins`", this.display()))
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn documented_steps_add_and_remove_a_region() {
+async fn add_and_remove_a_region() {
     let page = read("docs/adding-regions.md");
-    let (tree, _aws) = tree_in_account(Kind::Terraform, Install::Mirror).await;
+    let tree = Tree::with_aws(Kind::Terraform, Install::Mirror).await;
     for directory in ["flux/clusters", "docs"] {
         copy(&repository().join(directory), &tree.path().join(directory));
     }
     regions::remove_added(&tree.path());
     let regions_before = fs::read_to_string(tree.path().join("terraform/environments/staging/regions.tf")).unwrap();
     let commands = commands(&page);
-    // The sandbox has no Systems Manager, so the commands for the auth key do not run.
+    // The sandbox's routers read no auth key, so the commands that store it do not run.
     let [new_region, _read, put_parameter, init, apply, output, apply_without, remove_files] = commands.as_slice() else {
         panic!("the page has other commands: {commands:#?}")
     };
@@ -43,7 +32,7 @@ async fn documented_steps_add_and_remove_a_region() {
     assert!(put_parameter.contains(&format!("--region eu-west-2 --name {parameter} ")), "{put_parameter}");
 
     let arguments = new_region.strip_prefix("flux inferadb ").unwrap().split(' ');
-    let created = Command::new(plugin()).args(arguments).arg("--repo").arg(tree.path()).output().await.unwrap();
+    let created = Command::new(built("flux-inferadb")).args(arguments).arg("--repo").arg(tree.path()).output().await.unwrap();
     assert!(created.status.success(), "{}", String::from_utf8_lossy(&created.stderr));
     let steps = String::from_utf8(created.stdout).unwrap();
     for command in [put_parameter, init, apply, output] {
@@ -80,9 +69,8 @@ async fn documented_steps_add_and_remove_a_region() {
     let initialized = run(init, &["-no-color"]).await;
     assert_eq!(initialized.code, Some(0), "{}{}", initialized.stdout, initialized.stderr);
     run(apply, &["-json", "-auto-approve"]).await.succeeds();
-    let settings: serde_json::Value = serde_json::from_str(&run(output, &[]).await.stdout).unwrap();
-    let generated = cluster_settings(&tree.path().join("flux/clusters/staging-lon1/cluster-settings.yaml"));
-    assert_eq!(settings_on_aws(&settings["lon1"]), generated);
+    let output: serde_json::Value = serde_json::from_str(&run(output, &[]).await.stdout).unwrap();
+    settings::assert_same(&output["lon1"], settings::read(&tree.path(), "staging-lon1"));
     tree.plan(STAGING, &["-var-file=lon1.tfvars"]).await.is_empty_plan();
 
     let removed = run(apply_without, &["-json", "-auto-approve"]).await.succeeds();
@@ -98,6 +86,7 @@ async fn documented_steps_add_and_remove_a_region() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
 async fn region_template_reports_missing_values() {
     let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap();
     workspace.copy_from(&repository().join("terraform/regions/_template/aws")).unwrap();
@@ -109,6 +98,7 @@ async fn region_template_reports_missing_values() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
 async fn refuses_region_values_that_contradict_each_other() {
     let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap();
     workspace.copy_from(&repository().join("terraform/regions/nyc1/aws")).unwrap();
@@ -140,6 +130,16 @@ fn documentation_lists_all_cidr_blocks() {
     for (index, block) in blocks.iter().enumerate() {
         for other in &blocks[index + 1..] {
             assert!(!block.contains(other) && !other.contains(block), "{block} and {other} overlap");
+        }
+    }
+}
+
+mod with_hashicorp_aws {
+    mod slow {
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs Terraform, Python and hashicorp/aws"]
+        async fn documented_steps_add_and_remove_a_region() {
+            crate::adding_regions::add_and_remove_a_region().await;
         }
     }
 }

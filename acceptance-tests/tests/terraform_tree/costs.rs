@@ -1,12 +1,13 @@
-//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and `terraform/prices.yaml`. `make costs` writes them.
+//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and `terraform/prices.yaml`. `make docs` writes them.
 
 use std::fmt::Write as _;
 
-use acceptance_tests::terraform::tool::repository;
 use serde_json::Value as Json;
 
-use crate::environment_parity::evaluate;
-use crate::tree::{cluster_settings, directories, read, read_yaml};
+use crate::generated::assert_up_to_date;
+use crate::settings;
+use crate::tree::{directories, read, read_yaml};
+use crate::variables::evaluate;
 
 const PAGE: &str = "docs/cost-estimation.md";
 const HOURS_PER_MONTH: f64 = 730.0;
@@ -67,8 +68,7 @@ fn spot_size(pool: &Json, limit: &str) -> f64 {
 /// Returns the GiB of the volumes that the GitOps tree creates in a region.
 fn volumes(environment: &str) -> f64 {
     let parse = |text: &str| text.trim_end_matches("Gi").parse::<f64>().unwrap();
-    let settings_of = |cluster| cluster_settings(&repository().join(format!("flux/clusters/{cluster}/cluster-settings.yaml")));
-    let mut clusters = directories("flux/clusters").into_iter().map(settings_of);
+    let mut clusters = directories("flux/clusters").into_iter().map(|cluster| settings::committed(&cluster));
     let settings = clusters.find(|settings| settings["ENVIRONMENT"] == environment).unwrap();
     // Each node has a storage process and a log process.
     let database = 2.0 * parse(&settings["FDB_NODES"]) * parse(&settings["FDB_VOLUME_SIZE"]);
@@ -167,15 +167,13 @@ fn with_table(page: &str, name: &str, table: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn page_and_budgets_match_the_environments() {
+#[ignore = "needs Terraform"]
+async fn budgets_fit_and_page_is_up_to_date() {
     let prices = read_yaml("terraform/prices.yaml");
     let (staging, production) = (estimate("staging", &prices).await, estimate("production", &prices).await);
     let page = with_table(&read(PAGE), "costs", &costs_table(&staging, &production));
     let page = with_table(&page, "limits", &limits_table(&staging, &production));
-    if std::env::var_os("WRITE_COSTS").is_some() {
-        std::fs::write(repository().join(PAGE), &page).unwrap();
-    }
-    assert!(read(PAGE) == page, "{PAGE} is out of date, run `make costs`");
+    assert_up_to_date(PAGE, &page);
     // A budget warns at 80% of its limit. That should be above the expected costs, but not far.
     for estimate in [staging, production] {
         let (limit, total) = (estimate.budget, estimate.total());

@@ -1,73 +1,42 @@
 //! `docs/environment-parity.md` matches the configuration, and environments and regions only differ where they should.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
-use std::fs;
 
-use acceptance_tests::terraform::tool::repository;
-use acceptance_tests::terraform::workspace::Install;
-use acceptance_tests::terraform::{Kind, Tool, Workspace};
-
-use crate::account;
-use crate::page::{settings, table, without_backticks};
+use crate::generated::assert_up_to_date;
+use crate::page::{table, without_backticks};
+use crate::settings;
 use crate::tree::{directories, files, read};
+use crate::variables::evaluate;
 
-/// Evaluates Terraform expressions with the variables and regions of an environment. This needs no cloud.
-pub(crate) async fn evaluate(environment: &str, expressions: &[String]) -> Vec<String> {
-    let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap();
-    let directory = workspace.path().join("environments").join(environment);
-    fs::create_dir_all(&directory).unwrap();
-    for file in ["variables.tf", "regions.tf", "terraform.tfvars"] {
-        fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), directory.join(file)).unwrap();
-    }
-    if environment != "dev" {
-        fs::write(directory.join(account::FILE), account::VALUES).unwrap();
-    }
-    for region in directories("terraform/regions") {
-        for cloud in directories(&format!("terraform/regions/{region}")) {
-            let from = format!("terraform/regions/{region}/{cloud}");
-            let to = workspace.path().join(format!("regions/{region}/{cloud}"));
-            fs::create_dir_all(&to).unwrap();
-            for file in files(&from) {
-                fs::copy(repository().join(&from).join(&file), to.join(&file)).unwrap();
-            }
+const PAGE: &str = "docs/environment-parity.md";
+const ENVIRONMENTS: [&str; 3] = ["dev", "staging", "production"];
+
+/// Evaluates the expression of each row in each environment.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
+async fn table_of_values_is_up_to_date() {
+    let page = read(PAGE);
+    let documented = table(&page, &[&["aspect", "expression"], ENVIRONMENTS.as_slice()].concat());
+    assert!(documented.len() > 20, "{documented:#?}");
+    let mut rows = documented.clone();
+    for (column, environment) in (2..).zip(ENVIRONMENTS) {
+        // `-` means that dev does not have the variable.
+        let evaluated: Vec<_> = rows.iter_mut().filter(|row| environment != "dev" || row[column] != "-").collect();
+        let expressions: Vec<String> = evaluated.iter().map(|row| without_backticks(&row[1]).to_owned()).collect();
+        for (row, value) in evaluated.into_iter().zip(evaluate(environment, &expressions).await) {
+            row[column] = value;
         }
     }
-    let mut outputs = String::new();
-    for (index, expression) in expressions.iter().enumerate() {
-        let _ = writeln!(outputs, "output \"value{index}\" {{\n  value = tostring({expression})\n}}");
-    }
-    fs::write(directory.join("values.tf"), outputs).unwrap();
-    let chdir = format!("-chdir=environments/{environment}");
-    for arguments in [&["init"][..], &["apply", "-auto-approve", "-json"]] {
-        let outcome = workspace.run(&[&[chdir.as_str()], arguments].concat()).await.unwrap();
-        assert_eq!(outcome.code, Some(0), "{}{}", outcome.report(), outcome.stderr);
-    }
-    let outcome = workspace.run(&[&chdir, "output", "-json"]).await.unwrap();
-    let outputs: serde_json::Value = serde_json::from_str(&outcome.stdout).unwrap();
-    (0..expressions.len()).map(|index| outputs[format!("value{index}")]["value"].as_str().unwrap().to_owned()).collect()
+    let markdown =
+        |rows: &[Vec<String>]| rows.iter().map(|row| format!("| {} |", row.join(" | "))).collect::<Vec<_>>().join("\n");
+    assert!(page.contains(&markdown(&documented)), "the table in {PAGE} has other columns or spaces");
+    assert_up_to_date(PAGE, &page.replace(&markdown(&documented), &markdown(&rows)));
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn documented_values_match_the_environments() {
-    let page = read("docs/environment-parity.md");
-    for environment in ["dev", "staging", "production"] {
-        let rows = table(&page, &["expression", environment]);
-        assert!(rows.len() > 20, "{rows:#?}");
-        // `-` means that the environment does not have the variable.
-        let (missing, documented): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| row[1] == "-");
-        assert!(missing.is_empty() || environment == "dev", "{environment}: {missing:?}");
-        let expressions: Vec<String> = documented.iter().map(|row| without_backticks(&row[0]).to_owned()).collect();
-        let values = evaluate(environment, &expressions).await;
-        let actual: Vec<Vec<String>> = documented.iter().zip(values).map(|(row, value)| vec![row[0].clone(), value]).collect();
-        assert_eq!(actual, documented, "{environment}");
-    }
-}
-
-/// The architecture requires a documented value for each of these.
+/// These decide how far a test in one environment says something about another.
 #[test]
 fn documentation_covers_all_required_aspects() {
-    let page = read("docs/environment-parity.md");
+    let page = read(PAGE);
     let expressions: Vec<String> =
         table(&page, &["expression"]).iter().map(|row| without_backticks(&row[0]).to_owned()).collect();
     for expression in [
@@ -106,12 +75,12 @@ fn setting_names(environment: &str) -> BTreeSet<String> {
 
 #[test]
 fn documentation_covers_all_settings() {
-    let page = read("docs/environment-parity.md");
-    let documented: BTreeSet<String> = settings(&page, "dev-local").into_keys().collect();
-    for environment in ["dev", "staging", "production"] {
+    let page = read(PAGE);
+    let committed = settings::committed("dev-local");
+    for environment in ENVIRONMENTS {
         for name in setting_names(environment) {
             assert!(page.contains(&format!("`var.settings.{name}`")), "{environment}: {name}");
-            assert!(documented.contains(&name), "{environment}: {name}");
+            assert!(committed.contains_key(&name), "{environment}: {name}");
         }
         assert_eq!(setting_names(environment), setting_names("dev"), "{environment}");
     }
@@ -124,8 +93,8 @@ fn staging_and_production_share_their_configuration() {
         |directory: &str| -> Vec<String> { files(directory).into_iter().filter(|file| !file.ends_with(".tfvars")).collect() };
     assert_eq!(configuration(&staging), configuration(&production));
     for file in configuration(&staging) {
-        // These describe one environment: its names, its regions and the location of its state.
-        if !["environment.tf", "regions.tf", "backend.tf"].contains(&file.as_str()) {
+        // These describe one environment: its names and its regions.
+        if !["environment.tf", "regions.tf"].contains(&file.as_str()) {
             assert_eq!(read(&format!("{staging}/{file}")), read(&format!("{production}/{file}")), "{file}");
         }
     }

@@ -10,11 +10,10 @@ use acceptance_tests::terraform::workspace::Install;
 use sandbox::aws::Object;
 use serde_json::{Value as Json, json};
 
-use crate::account::{FILE, tree_in_account};
-use crate::page::settings;
 use crate::roles::{
     assert_backup_agents_get_a_session, assert_documented_roles, assert_limited_permissions, assert_tags_allow, of_type,
 };
+use crate::settings;
 use crate::tree::{Tree, read};
 
 const PRODUCTION: &str = "environments/production";
@@ -36,20 +35,18 @@ fn sizes(control_plane: usize, general: usize, database: usize) -> BTreeMap<Stri
         .into()
 }
 
-/// Converts cluster settings from the sandbox to those on AWS: the sandbox's S3 has another host and no TLS.
-pub(crate) fn settings_on_aws(settings: &Json) -> BTreeMap<String, String> {
-    let mut settings: BTreeMap<String, String> = serde_json::from_value(settings.clone()).unwrap();
-    let url = settings["FDB_BACKUP_URL"].strip_prefix("blobstore://@").unwrap();
-    let path = url.split_once('/').unwrap().1.replace("secure_connection=0", "secure_connection=1");
-    let url = format!("blobstore://@s3.{}.amazonaws.com/{path}", settings["PROVIDER_REGION"]);
-    settings.insert("FDB_BACKUP_URL".to_owned(), url);
-    settings
+async fn assert_committed_settings(tree: &Tree, environment: &str, region: &str, cluster: &str) {
+    settings::assert_same(&tree.output(environment, "cluster_settings").await[region], settings::committed(cluster));
 }
 
-async fn assert_documented_settings(tree: &Tree, environment: &str, region: &str, cluster: &str) {
-    let actual = settings_on_aws(&tree.output(environment, "cluster_settings").await[region]);
-    let documented = settings(&read("docs/environment-parity.md"), cluster);
-    assert_eq!(actual, documented, "{cluster}");
+/// Copies the tree, with networks of production and staging that this machine answers.
+async fn start(kind: Kind) -> Tree {
+    let tree = Tree::with_aws(kind, Install::Override).await;
+    let [first, second] = tree.cidr_blocks();
+    tree.replace(&format!("terraform/{PRODUCTION}/terraform.tfvars"), &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)]);
+    tree.replace(&format!("terraform/{STAGING}/terraform.tfvars"), &[("10.30.0.0/16", &first)]);
+    tree.replace(&format!("terraform/{STAGING}/drill.tfvars"), &[("10.30.0.0/16", &first), ("10.40.0.0/16", &second)]);
+    tree
 }
 
 fn ingress_address(region: &Json) -> Ipv4Addr {
@@ -78,11 +75,6 @@ async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
 
 /// Stops the primary's workers and starts them again. DNS must switch to the secondary and back.
 async fn assert_failover(tree: &Tree, regions: &Json) {
-    // The sandbox's load balancers listen on port 443, which may need privileges.
-    if TcpListener::bind((Ipv4Addr::new(127, 255, 255, 1), 443)).is_err() {
-        println!("skipped: failover between production's regions: port 443 is not available");
-        return;
-    }
     let name = "api.inferadb.com";
     let (primary, secondary) = (&regions["nyc1"], &regions["sfo1"]);
     let nodes = tree.sandbox.nodes().unwrap();
@@ -98,11 +90,8 @@ async fn assert_failover(tree: &Tree, regions: &Json) {
     wait_for_dns(tree, name, ingress_address(primary)).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn creates_and_destroys_production() {
-    let (tree, _aws) = tree_in_account(Kind::Terraform, Install::Override).await;
-    let [first, second] = tree.cidr_blocks();
-    tree.replace(&format!("terraform/{PRODUCTION}/terraform.tfvars"), &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)]);
+async fn create_and_destroy_production(kind: Kind) {
+    let tree = start(kind).await;
     tree.get(PRODUCTION).await;
     enable_etcd_snapshots(&tree).await;
     tree.apply(PRODUCTION, &[]).await.succeeds();
@@ -126,43 +115,31 @@ async fn creates_and_destroys_production() {
         assert_limited_permissions(&resources);
         assert_controllers_find_the_spot_pool(&tree, &resources, &format!("prod-{name}")).await;
     }
-    assert_documented_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1").await;
-    assert_documented_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1").await;
+    assert_committed_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1").await;
+    assert_committed_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1").await;
     let (arns, urls) = (tree.output(PRODUCTION, "oidc_provider_arn").await, tree.output(PRODUCTION, "oidc_issuer_url").await);
     let (_, issuer) = arns["sfo1"].as_str().unwrap().split_once(":oidc-provider/").unwrap();
     assert_eq!(urls["sfo1"], format!("https://{issuer}"));
     assert_eq!(tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"], "inferadb-production-sfo1-loki");
     assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
-    assert_eq!(
-        tree.count("bucket").await,
-        7,
-        "backups, their replica and the OIDC documents for each region, and etcd snapshots"
-    );
+    let buckets = "backups, their replica, OIDC documents, logs, traces and metrics for each region, and etcd snapshots";
+    assert_eq!(tree.count("bucket").await, 13, "{buckets}");
+    assert_eq!(tree.count("budget").await, 1);
     assert_eq!(tree.count("nat-gateway").await, 6, "one in each zone");
     tree.plan(PRODUCTION, &[]).await.is_empty_plan();
 
-    assert_failover(&tree, &regions).await;
-    tree.plan(PRODUCTION, &[]).await.is_empty_plan();
-
     tree.destroy(PRODUCTION, &[]).await.fails().says(&["deletion_protection"]);
-    assert_eq!(tree.count("instance").await, 36, "protected instances");
+    assert_eq!(tree.count("instance").await, 40, "protected nodes, and their subnet routers");
     let unprotect = ["-var=deletion_protection=false"];
     tree.apply(PRODUCTION, &unprotect).await.succeeds();
     tree.destroy(PRODUCTION, &unprotect).await.succeeds();
-    run_boto3(&tree, &format!("bucket = boto3.resource('s3').Bucket('{SNAPSHOTS}')\nbucket.objects.delete()\nbucket.delete()"))
-        .await;
+    tree.boto3(&format!("bucket = boto3.resource('s3').Bucket('{SNAPSHOTS}')\nbucket.objects.delete()\nbucket.delete()")).await;
     tree.assert_empty().await;
-}
-
-async fn run_boto3(tree: &Tree, script: &str) {
-    let mut python = tokio::process::Command::new(sandbox::python::interpreter().await.unwrap());
-    let output = python.args(["-c", &format!("import boto3\n{script}")]).envs(tree.sandbox.env()).output().await.unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
 /// Creates a bucket for production's snapshots of etcd, as its user does.
 async fn enable_etcd_snapshots(tree: &Tree) {
-    run_boto3(tree, &format!("boto3.client('s3').create_bucket(Bucket='{SNAPSHOTS}')")).await;
+    tree.boto3(&format!("boto3.client('s3').create_bucket(Bucket='{SNAPSHOTS}')")).await;
     let key = "arn:aws:kms:us-east-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab";
     let values = format!("etcd_snapshots = {{ bucket = \"{SNAPSHOTS}\", kms_key_arn = \"{key}\" }}\n");
     fs::write(tree.path().join("terraform").join(PRODUCTION).join("snapshots.auto.tfvars"), values).unwrap();
@@ -171,7 +148,7 @@ async fn enable_etcd_snapshots(tree: &Tree) {
 /// Returns the Helm values of a controller in the GitOps tree, with the settings of a cluster.
 fn chart_values(controller: &str, cluster: &str) -> Json {
     let mut release = read(&format!("flux/infrastructure/aws/controllers/{controller}/helmrelease.yaml"));
-    for (name, value) in settings(&read("docs/environment-parity.md"), cluster) {
+    for (name, value) in settings::committed(cluster) {
         release = release.replace(&format!("${{{name}}}"), &value);
     }
     serde_saphyr::from_str::<Json>(&release).unwrap()["spec"]["values"].take()
@@ -217,12 +194,8 @@ fn assert_private(resources: &[Json]) {
 }
 
 /// Adds staging's second region and removes it again. The first region must not change.
-#[tokio::test(flavor = "multi_thread")]
-async fn staging_drill() {
-    let (tree, _aws) = tree_in_account(Kind::OpenTofu, Install::Override).await;
-    let [first, second] = tree.cidr_blocks();
-    tree.replace(&format!("terraform/{STAGING}/terraform.tfvars"), &[("10.30.0.0/16", &first)]);
-    tree.replace(&format!("terraform/{STAGING}/drill.tfvars"), &[("10.30.0.0/16", &first), ("10.40.0.0/16", &second)]);
+async fn drill_in_staging(kind: Kind) {
+    let tree = start(kind).await;
     tree.get(STAGING).await;
     tree.apply(STAGING, &[]).await.succeeds();
     let before = tree.output(STAGING, "regions").await;
@@ -231,7 +204,7 @@ async fn staging_drill() {
     let resources = tree.resources(STAGING, "nyc1").await;
     assert_private(&resources);
     assert_backup_agents_get_a_session(&tree, &resources, &tree.output(STAGING, "cluster_settings").await["nyc1"]).await;
-    assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
+    assert_committed_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
     tree.plan(STAGING, &[]).await.is_empty_plan();
 
     let started = tree.apply(STAGING, &["-var-file=drill.tfvars"]).await.succeeds();
@@ -241,15 +214,15 @@ async fn staging_drill() {
     assert_eq!(during["nyc1"], before["nyc1"]);
     assert_eq!(pool_sizes(&during["sfo1"]), sizes(3, 2, 3));
     assert_eq!(workers(&tree, "staging-sfo1").await.len(), 7, "including two Spot Instances");
-    assert_documented_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
-    assert_documented_settings(&tree, STAGING, "sfo1", "staging-sfo1").await;
+    assert_committed_settings(&tree, STAGING, "nyc1", "staging-nyc1").await;
+    assert_committed_settings(&tree, STAGING, "sfo1", "staging-sfo1").await;
     assert_eq!(tree.count("record").await, 2, "a primary and a secondary record");
     let promoted = tree.apply(STAGING, &["-var-file=drill.tfvars", "-var=active_region=sfo1"]).await.succeeds();
     assert!(promoted.planned().is_empty(), "a promotion must change no resource: {}", promoted.report());
     let settings = tree.output(STAGING, "cluster_settings").await;
     assert_eq!([&settings["nyc1"]["DATABASE_ROLE"], &settings["sfo1"]["DATABASE_ROLE"]], ["standby", "active"]);
     assert_eq!(settings["nyc1"]["ACTIVE_REGION_DNS"], "10.240.0.10");
-    run_boto3(&tree, "boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', Body=b'x')").await;
+    tree.boto3("boto3.client('s3').put_object(Bucket='inferadb-staging-sfo1-fdb-backup', Key='backup', Body=b'x')").await;
 
     let ended = tree.apply(STAGING, &[]).await.succeeds();
     let only_deletes = ended.planned().iter().all(|(address, action)| address.contains("sfo1") && action == "delete");
@@ -260,39 +233,79 @@ async fn staging_drill() {
     tree.assert_empty().await;
 }
 
-async fn assert_invalid_regions_are_refused(tree: &Tree) {
-    let plan = async |regions: &str| tree.plan(PRODUCTION, &[&format!("-var=regions={regions}")]).await.fails();
-    let region = |number: u8, failover: &str| {
-        let services = 200 + number;
-        format!(
-            r#"{{cidr_block="10.{number}.0.0/16",pod_cidr="10.1{number}.0.0/16",service_cidr="10.{services}.0.0/16",failover="{failover}"}}"#
-        )
-    };
-    let (nyc1, sfo1) = (region(10, "PRIMARY"), region(20, "SECONDARY"));
-    let overlap = ["`regions` overlap", "adding-regions"];
-    plan(&format!("{{nyc1={nyc1},sfo1={}}}", region(10, "SECONDARY"))).await.says(&overlap);
-    // Pods of one region inside the other's network, and services inside a larger block for pods.
-    plan(&format!("{{nyc1={nyc1},sfo1={}}}", sfo1.replace("10.120.0.0/16", "10.10.128.0/20"))).await.says(&overlap);
-    plan(&format!("{{nyc1={nyc1},sfo1={}}}", sfo1.replace("10.120.0.0/16", "10.208.0.0/13"))).await.says(&overlap);
-    plan(&format!("{{nyc1={nyc1},sfo1={}}}", region(20, "PRIMARY"))).await.says(&["one `PRIMARY`"]);
-    plan(&format!("{{nyc1={}}}", region(10, "SECONDARY"))).await.says(&["one `PRIMARY`"]);
-    plan(&format!("{{fra1={nyc1}}}")).await.says(&["Use nyc1, sfo1", "adding-regions"]);
+/// Asserts that an environment has a plan, and that its settings are already known and those of its clusters.
+async fn assert_planned_settings(environment: &str, options: &[&str], prefix: &str) {
+    let tree = start(Kind::Terraform).await;
+    tree.get(environment).await;
+    tree.plan(environment, &[options, &["-out=plan"]].concat()).await.has_changes();
+    let plan: Json = serde_json::from_str(&tree.run(environment, &["show", "-json", "plan"]).await.succeeds().stdout).unwrap();
+    for region in ["nyc1", "sfo1"] {
+        let planned = &plan["output_changes"]["cluster_settings"]["after"][region];
+        settings::assert_same(planned, settings::committed(&format!("{prefix}-{region}")));
+    }
 }
 
-async fn assert_api_access_is_required(tree: &Tree) {
-    fs::remove_file(tree.path().join("terraform").join(PRODUCTION).join(FILE)).unwrap();
-    let no_routers = tree.plan(PRODUCTION, &["-var=tailscale=null"]).await.fails();
-    no_routers.says(&["without `tailscale`, `kubernetes_api_allowed_cidrs` must contain"]);
-    let public = tree.plan(PRODUCTION, &["-var=public_endpoint=true"]).await.fails();
-    public.says(&["`talos_api_allowed_cidrs` must contain the CIDR block that Terraform connects from"]);
-    // The subnet routers are enough.
-    tree.plan(PRODUCTION, &[]).await.has_changes();
-}
+mod with_hashicorp_aws {
+    use super::*;
 
-#[tokio::test(flavor = "multi_thread")]
-async fn refuses_invalid_values_during_plan() {
-    let (tree, _aws) = tree_in_account(Kind::Terraform, Install::Override).await;
-    tree.get(PRODUCTION).await;
-    assert_invalid_regions_are_refused(&tree).await;
-    assert_api_access_is_required(&tree).await;
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Terraform, Python and hashicorp/aws"]
+    async fn production_plans_the_committed_settings() {
+        assert_planned_settings(PRODUCTION, &[], "prod").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Terraform, Python and hashicorp/aws"]
+    async fn staging_plans_the_committed_settings() {
+        assert_planned_settings(STAGING, &["-var-file=drill.tfvars"], "staging").await;
+    }
+
+    mod slow {
+        use super::*;
+
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs Terraform, Python and hashicorp/aws"]
+        async fn production() {
+            create_and_destroy_production(Kind::Terraform).await;
+        }
+
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs Terraform, Python, hashicorp/aws, the AWS CLI and jq"]
+        async fn staging() {
+            drill_in_staging(Kind::Terraform).await;
+        }
+
+        mod opentofu {
+            use super::*;
+
+            #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs OpenTofu, Python and hashicorp/aws"]
+            async fn production() {
+                create_and_destroy_production(Kind::OpenTofu).await;
+            }
+
+            #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs OpenTofu, Python, hashicorp/aws, the AWS CLI and jq"]
+            async fn staging() {
+                drill_in_staging(Kind::OpenTofu).await;
+            }
+        }
+
+        mod as_root {
+            use super::*;
+
+            #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "needs Terraform, Python, hashicorp/aws and port 443"]
+            async fn production_fails_over() {
+                TcpListener::bind("127.255.255.1:443").expect("the sandbox's load balancers need port 443");
+                let tree = start(Kind::Terraform).await;
+                tree.get(PRODUCTION).await;
+                // The other modules would only add minutes of waiting.
+                let clusters = ["-target=module.stack"];
+                tree.apply(PRODUCTION, &clusters).await.succeeds();
+                assert_failover(&tree, &tree.output(PRODUCTION, "regions").await).await;
+                tree.plan(PRODUCTION, &clusters).await.is_empty_plan();
+            }
+        }
+    }
 }

@@ -1,9 +1,9 @@
 //! Generated files are up to date, and versions match `versions.yaml`.
 
-use std::io::Write as _;
+use std::fs;
 use std::process::Command;
 
-use acceptance_tests::terraform::tool::repository;
+use test_support::{program, repository, tool};
 
 use crate::tree::{directories, read, read_yaml};
 
@@ -13,42 +13,37 @@ fn preferred_version(component: &str) -> String {
     version.unwrap_or_else(|| panic!("versions.yaml has no preferred version of {component}")).to_owned()
 }
 
-/// Reports a skipped test. Unlike standard output, `stderr()` is not captured, so the summary can count it.
-fn skipped(test: &str, reason: &str) {
-    let _ = writeln!(std::io::stderr(), "skipped: {test}: {reason}");
+fn updates() -> bool {
+    std::env::var_os("UPDATE_DOCS").is_some_and(|value| value == "1")
+}
+
+/// Asserts that a file of the repository has this content. With `UPDATE_DOCS=1`, writes it.
+#[track_caller]
+pub(crate) fn assert_up_to_date(path: &str, content: &str) {
+    if updates() && read(path) != content {
+        fs::write(repository().join(path), content).unwrap();
+    }
+    assert!(read(path) == content, "{path} is out of date. Run `make docs`.");
 }
 
 #[test]
-fn module_readmes_are_up_to_date() {
-    let program = repository().join(".build/bin/terraform-docs");
-    if !program.is_file() {
-        skipped("module_readmes_are_up_to_date", "terraform-docs is missing (`make tools` builds it)");
-        return;
-    }
+#[ignore = "needs terraform-docs"]
+fn each_module_readme_is_up_to_date() {
     for module in directories("terraform/modules") {
-        let output = Command::new(&program)
-            .args(["-c", ".terraform-docs.yml", "--output-check", &format!("modules/{module}")])
+        let output = Command::new(program("terraform-docs"))
+            .args(["-c", ".terraform-docs.yml", &format!("--output-check={}", !updates()), &format!("modules/{module}")])
             .current_dir(repository().join("terraform"))
             .output()
             .unwrap();
         let message = String::from_utf8_lossy(&output.stderr);
-        assert!(
-            output.status.success(),
-            "terraform/modules/{module}/README.md is out of date, run `make module-docs`: {message}"
-        );
+        assert!(output.status.success(), "terraform/modules/{module}/README.md is out of date. Run `make docs`. {message}");
     }
 }
 
 #[test]
+#[ignore = "needs Cilium's rendered chart"]
 fn cilium_patch_is_up_to_date() {
-    let Ok(rendered) = std::fs::read_to_string(repository().join(".build/cilium.yaml")) else {
-        skipped("cilium_patch_is_up_to_date", "the rendered chart is missing (`make tools` creates it)");
-        return;
-    };
-    assert!(
-        rendered == read("talos/patches/common/cilium.yaml"),
-        "talos/patches/common/cilium.yaml is out of date, run `make cilium`"
-    );
+    assert_up_to_date("talos/patches/common/cilium.yaml", &fs::read_to_string(tool("cilium", "cilium.yaml")).unwrap());
 }
 
 #[test]

@@ -11,21 +11,22 @@
 
 mod account;
 mod adding_regions;
-mod aws_modules;
+mod aws_provider;
 mod costs;
+mod dev_environment;
 mod environment_parity;
 mod environments;
-mod fake_aws_provider;
+mod fixtures;
 mod generated;
-#[path = "../../../provider/talos/tests/machinery/mod.rs"]
-mod machinery;
 mod mirror;
+mod module_tests;
 mod modules;
 mod page;
 mod patches;
-#[path = "../../../flux/plugins/inferadb/tests/support/regions.rs"]
-mod regions;
 mod release;
 mod roles;
+mod sandbox_calls;
+mod settings;
 mod subnet_routers;
 mod tree;
+mod variables;

@@ -1,54 +1,137 @@
-//! Modules that use our own provider. Their tests and examples run in the sandbox, each with one
-//! tool: the environments use all modules with both.
+//! The tests and the example of each module, in the sandbox.
 
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;
 
-use crate::tree::{Tree, directories, files};
+use crate::module_tests;
+use crate::tree::{Tree, directories, files, read};
 
-/// Runs a module's tests, then creates and destroys its example. If `unprotect` is not empty, the example has deletion protection, and
-/// these options disable it.
-async fn test_module(module: &str, kind: Kind, unprotect: &[&str]) {
-    let mut tree = Tree::start(kind, Install::Override).await;
+fn uses_aws(module: &str) -> bool {
+    read(&format!("terraform/modules/{module}/versions.tf")).contains("hashicorp/aws")
+}
+
+async fn start(module: &str, kind: Kind) -> Tree {
+    let mut tree =
+        if uses_aws(module) { Tree::with_aws(kind, Install::Nothing).await } else { Tree::start(kind, Install::Override).await };
     let [first, second] = tree.cidr_blocks();
     let vpc_cidr = tree.sandbox.vpc_cidr().to_string();
     tree.set("TF_VAR_cidr_block", vpc_cidr);
     tree.set("TF_VAR_cidr_blocks", format!(r#"{{"nyc1": "{first}", "sfo1": "{second}"}}"#));
+    tree.allow_destroy();
+    tree
+}
 
+async fn test_module(module: &str, kind: Kind) {
+    let tree = start(module, kind).await;
     let directory = format!("modules/{module}");
-    tree.run_module_tests(&directory).await;
+    if module == "cost-alerts" {
+        assert_keeps_the_budgets_of_an_account(&tree, &directory).await;
+    } else {
+        module_tests::run(&tree, &directory).await;
+    }
     tree.assert_empty().await;
+}
 
-    let example = format!("{directory}/examples/complete");
+/// Users run the tests in an account that already has production's budget, and the active tag that it filters by.
+async fn assert_keeps_the_budgets_of_an_account(tree: &Tree, directory: &str) {
+    tree.use_cost_tag().await;
+    let create = "
+status = dict(TagKey='inferadb.com/environment', Status='Active')
+boto3.client('ce').update_cost_allocation_tags_status(CostAllocationTagsStatus=[status])
+budget = dict(BudgetName='inferadb-production-monthly', BudgetType='COST', TimeUnit='MONTHLY', BudgetLimit=dict(Amount='1', Unit='USD'))
+boto3.client('budgets').create_budget(AccountId='123456789012', Budget=budget)";
+    tree.boto3(create).await;
+    module_tests::run(tree, directory).await;
+    assert_eq!(tree.cost_tag_status().await, "Active");
+    tree.boto3("boto3.client('budgets').delete_budget(AccountId='123456789012', BudgetName='inferadb-production-monthly')").await;
+}
+
+async fn test_example(module: &str, kind: Kind) {
+    let mut tree = start(module, kind).await;
+    // The example of the routers needs an existing network.
+    let network = (module == "tailscale-subnet-router").then(|| format!("modules/{module}/tests/network"));
+    if let Some(network) = &network {
+        tree.apply(network, &[]).await.succeeds();
+        let (id, subnets) = (tree.output(network, "network_id").await, tree.output(network, "subnet_ids").await);
+        tree.set("TF_VAR_network_id", id.as_str().unwrap());
+        tree.set("TF_VAR_subnet_ids", subnets.to_string());
+    }
+    let example = format!("modules/{module}/examples/complete");
     tree.get(&example).await;
     tree.apply(&example, &[]).await.succeeds();
     tree.plan(&example, &[]).await.is_empty_plan();
+    let unprotect: &[&str] = if module == "fdb-backup" { &["-var=deletion_protection=false"] } else { &[] };
     if !unprotect.is_empty() {
         tree.destroy(&example, &[]).await.fails().says(&["deletion_protection"]);
         tree.apply(&example, unprotect).await.succeeds();
     }
     tree.destroy(&example, unprotect).await.succeeds();
+    if let Some(network) = &network {
+        tree.destroy(network, &[]).await.succeeds();
+    }
     tree.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn region_module() {
-    test_module("region", Kind::Terraform, &[]).await;
+/// Declares a test for each module.
+macro_rules! tests {
+    ($test:ident, $kind:ident, $needs:literal, $($module:ident),+) => {$(
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = $needs]
+        async fn $module() {
+            crate::modules::$test(&stringify!($module).replace('_', "-"), crate::modules::Kind::$kind).await;
+        }
+    )+};
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn talos_cluster_module() {
-    test_module("talos-cluster", Kind::OpenTofu, &[]).await;
+/// Declares the tests of modules and of their examples, with both tools.
+macro_rules! suite {
+    ($needs_terraform:literal, $needs_opentofu:literal, $($module:ident),+) => {
+        pub(super) const MODULES: &[&str] = &[$(stringify!($module)),+];
+
+        tests!(test_module, Terraform, $needs_terraform, $($module),+);
+
+        mod opentofu {
+            tests!(test_module, OpenTofu, $needs_opentofu, $($module),+);
+        }
+
+        mod examples {
+            mod slow {
+                tests!(test_example, Terraform, $needs_terraform, $($module),+);
+
+                mod opentofu {
+                    tests!(test_example, OpenTofu, $needs_opentofu, $($module),+);
+                }
+            }
+        }
+    };
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn fdb_backup_module() {
-    test_module("fdb-backup", Kind::Terraform, &["-var=deletion_protection=false"]).await;
+mod with_inferadb {
+    suite!("needs Terraform and Python", "needs OpenTofu and Python", fdb_backup, region, regional_stack, talos_cluster);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn regional_stack_module() {
-    test_module("regional-stack", Kind::OpenTofu, &[]).await;
+mod with_hashicorp_aws {
+    suite!(
+        "needs Terraform, Python and hashicorp/aws",
+        "needs OpenTofu, Python and hashicorp/aws",
+        cost_alerts,
+        dns,
+        node_termination_queue,
+        observability_storage,
+        pod_role,
+        state_backend,
+        tailscale_subnet_router,
+        workload_roles
+    );
+}
+
+#[test]
+fn all_modules_are_tested() {
+    let names = directories("terraform/modules").into_iter();
+    let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses_aws(module));
+    for (existing, tested) in [(aws, with_hashicorp_aws::MODULES), (inferadb, with_inferadb::MODULES)] {
+        assert_eq!(existing.iter().map(|module| module.replace('-', "_")).collect::<Vec<_>>(), tested);
+    }
 }
 
 #[test]
@@ -61,5 +144,28 @@ fn modules_have_the_same_files() {
         assert_eq!(own, ["README.md", "main.tf", "outputs.tf", "variables.tf", "versions.tf"], "{directory}");
         assert_eq!(files(&format!("{directory}/examples/complete")), ["main.tf", "versions.tf"], "{directory}");
         assert_eq!(files(&format!("{directory}/tests")), ["lifecycle.tftest.hcl", "validation.tftest.hcl"], "{directory}");
+    }
+}
+
+/// Returns the version constraints for `hashicorp/aws` in a directory and below it, with their files.
+fn aws_constraints(directory: &str) -> Vec<(String, String)> {
+    let mut constraints: Vec<_> =
+        directories(directory).iter().flat_map(|name| aws_constraints(&format!("{directory}/{name}"))).collect();
+    for file in files(directory).iter().filter(|file| *file == "versions.tf").map(|file| format!("{directory}/{file}")) {
+        if let Some((_, rest)) = read(&file).split_once("\"hashicorp/aws\"") {
+            constraints.push((file, rest.split('"').nth(1).unwrap().to_owned()));
+        }
+    }
+    constraints
+}
+
+/// From 6.22 to 6.39, the encryption of buckets has a perpetual diff (hashicorp/terraform-provider-aws#47320).
+#[test]
+fn constraints_exclude_aws_providers_with_a_perpetual_diff() {
+    let constraints = aws_constraints("terraform");
+    assert!(constraints.len() > with_hashicorp_aws::MODULES.len(), "{constraints:?}");
+    for (file, constraint) in constraints {
+        let oldest: Vec<u32> = constraint.trim_start_matches("~> ").split('.').map(|number| number.parse().unwrap()).collect();
+        assert!(oldest >= vec![6, 40], "{file} allows {constraint}");
     }
 }

@@ -1,7 +1,5 @@
 //! Reads tables, code blocks and commands from Markdown pages.
 
-use std::collections::BTreeMap;
-
 fn cells(line: &str) -> Vec<String> {
     line.trim().trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()
 }
@@ -16,13 +14,6 @@ pub(crate) fn table(page: &str, columns: &[&str]) -> Vec<Vec<String>> {
     let indexes: Vec<usize> = columns.iter().map(|column| header.iter().position(|cell| cell == column).unwrap()).collect();
     let rows = lines.skip(1).take_while(|line| line.starts_with('|')).map(cells);
     rows.map(|row| indexes.iter().map(|&index| row[index].clone()).collect()).collect()
-}
-
-/// Returns the settings of a cluster from the table in `docs/environment-parity.md`.
-pub(crate) fn settings(page: &str, cluster: &str) -> BTreeMap<String, String> {
-    let value = |cell: &str| if cell == "(empty)" { String::new() } else { cell.to_owned() };
-    let rows = table(page, &["key", cluster]);
-    rows.iter().map(|row| (without_backticks(&row[0]).to_owned(), value(&row[1]))).collect()
 }
 
 /// Returns the fenced code blocks of a language.

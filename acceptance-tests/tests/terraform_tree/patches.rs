@@ -8,8 +8,8 @@ use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
 use talos::validate::validate;
 use talos::version::{KubernetesVersion, TalosVersion};
+use test_support::machinery::Machinery;
 
-use crate::machinery::Machinery;
 use crate::page::{table, without_backticks};
 use crate::tree::{directories, files, read, read_yaml};
 
@@ -148,8 +148,9 @@ fn patches_are_valid_for_all_clusters() {
 }
 
 #[test]
+#[ignore = "needs Talos' machinery"]
 fn provider_applies_patches_like_talos() {
-    for mut machinery in Machinery::all("provider_applies_patches_like_talos") {
+    for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
         let secrets = secrets(&mut machinery);
         for contract in TalosVersion::OLDEST_MINOR..=version.minor() {
@@ -170,25 +171,23 @@ fn provider_applies_patches_like_talos() {
 }
 
 #[test]
+#[ignore = "needs Talos' machinery"]
 fn patches_for_older_clusters_are_refused_by_new_ones() {
-    for mut machinery in Machinery::all("patches_for_older_clusters_are_refused_by_new_ones") {
-        let version = TalosVersion::parse(&machinery.version).unwrap();
-        if version.minor() < 14 {
-            continue;
-        }
-        let secrets = secrets(&mut machinery);
-        let config = machine_config(&mut machinery, &secrets, 14, Role::ControlPlane);
-        for patch in documented_patches().into_iter().filter(|patch| patch.path.starts_with(SINCE)) {
-            let patched = machinery.patch(&config, &[&patch.text(13)]).unwrap();
-            assert!(machinery.load(&patched).is_err(), "{}", patch.path_for(13));
-            assert_ne!(validate(&MachineConfig::parse(&patched, &version).unwrap(), &version), [], "{}", patch.path_for(13));
-        }
+    let mut machinery = Machinery::newest();
+    let version = TalosVersion::parse(&machinery.version).unwrap();
+    let secrets = secrets(&mut machinery);
+    let config = machine_config(&mut machinery, &secrets, 14, Role::ControlPlane);
+    for patch in documented_patches().into_iter().filter(|patch| patch.path.starts_with(SINCE)) {
+        let patched = machinery.patch(&config, &[&patch.text(13)]).unwrap();
+        assert!(machinery.load(&patched).is_err(), "{}", patch.path_for(13));
+        assert_ne!(validate(&MachineConfig::parse(&patched, &version).unwrap(), &version), [], "{}", patch.path_for(13));
     }
 }
 
 #[test]
+#[ignore = "needs Talos' machinery"]
 fn patches_of_an_environment_can_be_combined() {
-    for mut machinery in Machinery::all("patches_of_an_environment_can_be_combined") {
+    for mut machinery in Machinery::all() {
         let (contract, secrets) = (machinery.minor(), secrets(&mut machinery));
         for environment in ENVIRONMENTS {
             for role in [Role::ControlPlane, Role::Worker] {

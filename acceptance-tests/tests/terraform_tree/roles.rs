@@ -1,13 +1,12 @@
-//! The IAM roles of an applied environment. The provider `hashicorp/aws` is fake, so they only exist in the state.
+//! The IAM roles of an applied environment.
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::Write as _;
 use std::process::Stdio;
 use std::time::Duration;
 
-use acceptance_tests::terraform::tool::repository;
 use serde_json::{Value as Json, json};
+use test_support::repository;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
@@ -68,22 +67,13 @@ pub(crate) fn assert_tags_allow(resources: &[Json], action: &str, resource: &str
     }
 }
 
-/// Runs the sidecar of the backup agents with a token of the cluster, against the sandbox's STS and the trust policy in the state.
+/// Runs the sidecar of the backup agents with a token of the cluster, against the sandbox's STS and the role that Terraform has created.
 pub(crate) async fn assert_backup_agents_get_a_session(tree: &Tree, resources: &[Json], settings: &Json) {
-    if !Command::new("sh").args(["-c", "command -v aws && command -v jq"]).output().await.unwrap().status.success() {
-        let _ = writeln!(std::io::stderr(), "skipped: credentials of backup agents: the AWS CLI or jq is not installed");
-        return;
+    for program in ["aws", "jq"] {
+        Command::new(program).arg("--version").output().await.unwrap_or_else(|error| panic!("{program} is missing: {error}"));
     }
     let setting = |name: &str| settings[name].as_str().unwrap();
     let name = format!("{}-{}-fdb-backup", setting("ENVIRONMENT"), setting("REGION"));
-    let role = of_type(resources, "aws_iam_role").find(|role| role["values"]["name"] == name).unwrap();
-    let iam = async |arguments: &[&str]| {
-        let mut aws = Command::new("aws");
-        let output = aws.arg("iam").args(arguments).args(["--role-name", &name]).envs(tree.sandbox.env()).output().await.unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    };
-    iam(&["create-role", "--assume-role-policy-document", role["values"]["assume_role_policy"].as_str().unwrap()]).await;
-
     let cluster = &of_type(resources, "inferadb_cluster").next().unwrap()["values"];
     let node = cluster["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap();
     let directory = tempfile::tempdir().unwrap();
@@ -118,5 +108,4 @@ pub(crate) async fn assert_backup_agents_get_a_session(tree: &Tree, resources: &
     let credentials: Json = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     let account = &credentials["accounts"]["@127.0.0.1"];
     assert!(account["api_key"].as_str().is_some_and(|key| key.starts_with("ASIA")), "{credentials}");
-    iam(&["delete-role"]).await;
 }

@@ -4,9 +4,9 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use test_support::repository;
 use tokio::process::Command;
 
 /// Renders the user data of a new instance.
@@ -38,6 +38,7 @@ fn fake_program(directory: &Path, name: &str, command: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
 async fn router_joins_after_its_auth_key_is_created() {
     let script = user_data().await;
     let unit = here_document(&script, "UNIT");

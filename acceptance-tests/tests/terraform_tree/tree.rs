@@ -1,23 +1,25 @@
 //! A copy of `terraform/` and `talos/` in which tests run Terraform or OpenTofu, with or without a sandbox.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Outcome, Tool, Workspace};
 use ipnet::Ipv4Net;
 use sandbox::aws::Object;
 use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
+use test_support::repository;
 
-/// Time limit of a command. Production has two regions with eighteen nodes each, and the machine may be busy.
-const LIMIT: Duration = Duration::from_mins(5);
+use crate::aws_provider::AwsProvider;
+use crate::fixtures;
 
-/// A copy of the repository's `terraform/` and `talos/`.
+/// Time limit of a command. `hashicorp/aws` waits for minutes until AWS is consistent, and the machine may be busy.
+const LIMIT: Duration = Duration::from_mins(20);
+
+/// A copy of the repository's `terraform/` and `talos/`, with [`fixtures`] instead of the user's values.
 pub(crate) struct TreeCopy {
     workspace: Workspace,
 }
@@ -26,6 +28,10 @@ impl TreeCopy {
     pub(crate) fn new(workspace: Workspace) -> Self {
         for directory in ["terraform", "talos"] {
             copy(&repository().join(directory), &workspace.path().join(directory));
+        }
+        for (environment, zone) in fixtures::ZONES {
+            let directory = workspace.path().join("terraform/environments").join(environment);
+            fs::write(directory.join(fixtures::FILE), fixtures::values(zone)).unwrap();
         }
         Self { workspace }
     }
@@ -76,14 +82,6 @@ impl TreeCopy {
         assert_eq!(outcome.code, Some(0), "{}{}", outcome.stdout, outcome.stderr);
     }
 
-    /// Runs `terraform test` in a module, and asserts that it passes.
-    pub(crate) async fn run_module_tests(&self, module: &str) {
-        self.get(module).await;
-        let outcome = self.run(module, &["test", "-no-color"]).await;
-        assert_eq!(outcome.code, Some(0), "{module}: {}{}", outcome.stdout, outcome.stderr);
-        assert!(outcome.stdout.contains(" passed, 0 failed"), "{module}: {}", outcome.stdout);
-    }
-
     pub(crate) async fn apply(&self, directory: &str, options: &[&str]) -> Outcome {
         self.run(directory, &[&["apply", "-json", "-auto-approve"], options].concat()).await
     }
@@ -118,16 +116,52 @@ impl TreeCopy {
 pub(crate) struct Tree {
     pub(crate) sandbox: Sandbox,
     copy: TreeCopy,
+    aws: Option<AwsProvider>,
 }
 
 impl Tree {
     pub(crate) async fn start(kind: Kind, install: Install) -> Self {
         let mut config = SandboxConfig::default();
         config.aws.regions = ["us-east-1", "us-west-2", "eu-west-2"].map(str::to_owned).into();
-        config.aws.dns_zones = ["inferadb.com", "staging.inferadb.com"].map(str::to_owned).into();
+        config.aws.dns_zones = fixtures::ZONES.map(|(_, zone)| zone.to_owned()).into();
         let sandbox = Sandbox::start(config).await.unwrap();
         let workspace = Workspace::new(Tool::find(kind).unwrap(), install, sandbox.env()).unwrap();
-        Self { sandbox, copy: TreeCopy::new(workspace) }
+        Self { sandbox, copy: TreeCopy::new(workspace), aws: None }
+    }
+
+    /// Also starts the provider `hashicorp/aws`.
+    pub(crate) async fn with_aws(kind: Kind, install: Install) -> Self {
+        let mut tree = Self::start(kind, install).await;
+        let aws = AwsProvider::start(&tree.sandbox).await;
+        tree.set("TF_REATTACH_PROVIDERS", aws.reattach(kind));
+        tree.aws = Some(aws);
+        tree
+    }
+
+    /// Runs a Python script with `boto3` in the sandbox, and returns its output.
+    pub(crate) async fn boto3(&self, script: &str) -> String {
+        let mut python = tokio::process::Command::new(sandbox::python::interpreter().await.unwrap());
+        python.args(["-c", &format!("import boto3\n{script}")]).env_clear().envs(self.sandbox.env()).kill_on_drop(true);
+        let output = tokio::time::timeout(LIMIT, python.output()).await.unwrap().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap().trim().to_owned()
+    }
+
+    /// Makes the cost allocation tag known to Cost Explorer, as an environment does.
+    pub(crate) async fn use_cost_tag(&self) {
+        let script = "
+s3 = boto3.client('s3')
+s3.create_bucket(Bucket='tagged')
+s3.put_bucket_tagging(Bucket='tagged', Tagging=dict(TagSet=[dict(Key='inferadb.com/environment', Value='production')]))
+boto3.client('ce').list_cost_allocation_tags()
+s3.delete_bucket(Bucket='tagged')";
+        self.boto3(script).await;
+    }
+
+    /// Returns `Active` or `Inactive`.
+    pub(crate) async fn cost_tag_status(&self) -> String {
+        let tags = "boto3.client('ce').list_cost_allocation_tags(TagKeys=['inferadb.com/environment'])['CostAllocationTags']";
+        self.boto3(&format!("print({tags}[0]['Status'])")).await
     }
 
     /// Returns CIDR blocks for two regions. This machine answers their addresses.
@@ -183,12 +217,6 @@ pub(crate) fn read_yaml(path: &str) -> Json {
     serde_saphyr::from_str(&read(path)).unwrap()
 }
 
-/// Reads the data of a `cluster-settings.yaml`.
-pub(crate) fn cluster_settings(file: &Path) -> BTreeMap<String, String> {
-    let config_map: Json = serde_saphyr::from_str(&fs::read_to_string(file).unwrap()).unwrap();
-    serde_json::from_value(config_map["data"].clone()).unwrap()
-}
-
 /// Returns the names of the directories in a directory of the repository, sorted, without hidden ones.
 pub(crate) fn directories(path: &str) -> Vec<String> {
     let entries = fs::read_dir(repository().join(path)).unwrap().map(|entry| entry.unwrap().path());
@@ -198,11 +226,11 @@ pub(crate) fn directories(path: &str) -> Vec<String> {
     names
 }
 
-/// Returns the names of the files in a directory of the repository, sorted, without hidden ones and states.
+/// Returns the names of the files in a directory of the repository, sorted, without those of the user.
 pub(crate) fn files(path: &str) -> Vec<String> {
     let entries = fs::read_dir(repository().join(path)).unwrap().map(|entry| entry.unwrap().path());
     let mut names: Vec<String> = entries.filter(|path| path.is_file()).map(|path| name(&path)).collect();
-    names.retain(|name| !name.starts_with('.') && !name.contains(".tfstate"));
+    names.retain(|name| !is_users(name));
     names.sort();
     names
 }
@@ -211,13 +239,20 @@ fn name(path: &Path) -> String {
     path.file_name().unwrap().to_str().unwrap().to_owned()
 }
 
-/// Copies a directory without hidden files and states.
+/// Whether a file belongs to a user's account: states, lock files and other hidden ones, backends, overrides, values and credentials.
+fn is_users(name: &str) -> bool {
+    let parts = [".tfstate", ".tfplan", ".auto.tfvars", "override.tf"];
+    [".", "backend.tf", "kubeconfig", "talosconfig"].iter().any(|start| name.starts_with(start))
+        || parts.iter().any(|part| name.contains(part))
+}
+
+/// Copies a directory without the files of the user.
 pub(crate) fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let path = entry.unwrap().path();
         let name = name(&path);
-        if name.starts_with('.') || name.contains(".tfstate") {
+        if is_users(&name) {
             continue;
         }
         if path.is_dir() {
@@ -226,4 +261,17 @@ pub(crate) fn copy(from: &Path, to: &Path) {
             fs::copy(&path, to.join(&name)).unwrap();
         }
     }
+}
+
+#[test]
+fn copies_have_no_files_of_the_user() {
+    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    for file in
+        ["main.tf", "backend.tf", "backend_override.tf", "account.auto.tfvars", ".terraform.lock.hcl", "terraform.tfstate"]
+    {
+        fs::write(from.path().join(file), "").unwrap();
+    }
+    copy(from.path(), to.path());
+    let copied: Vec<String> = fs::read_dir(to.path()).unwrap().map(|entry| name(&entry.unwrap().path())).collect();
+    assert_eq!(copied, ["main.tf"]);
 }

@@ -1,41 +1,26 @@
 //! `terraform/environments/dev` on a Docker engine with simulated Talos nodes, with Terraform and OpenTofu.
-//!
-//! `make test-docker` runs it. `scripts/with-docker.sh` starts the engine and builds the images.
 
-#![allow(
-    clippy::expect_used,
-    clippy::panic,
-    clippy::print_stdout,
-    clippy::unwrap_used,
-    reason = "a test that cannot go on must fail and say where it is, and reads well above all"
-)]
-
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
-use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use sandbox::cli_config::VERSION;
 use sandbox::docker_engine::DockerEngine;
 use sandbox::ledger::Ledger;
+use test_support::repository;
 
-#[allow(dead_code, reason = "this test program uses its part of it")]
-#[path = "terraform_tree/tree.rs"]
-mod tree;
-
-#[allow(dead_code, reason = "this test program uses its part of it")]
-#[path = "terraform_tree/page.rs"]
-mod page;
-
-use tree::TreeCopy;
+use crate::settings;
+use crate::tree::{TreeCopy, copy};
 
 const DEV: &str = "environments/dev";
 
 fn variable(name: &str) -> String {
-    std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set: run it by scripts/with-docker.sh"))
+    std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set. Run `cargo xtask test docker`, which starts the engine."))
 }
 
 /// Returns our containers, volumes and networks on an engine.
@@ -89,9 +74,7 @@ async fn creates_and_destroys_the_environment(kind: Kind) {
     assert_eq!(local["cluster_id"], "dev/docker/local/local/dev-local");
     assert!(local["endpoint"].as_str().unwrap().starts_with("https://127.0.0.1:"), "{local}");
     assert_eq!(local["nodes"].as_object().unwrap().len(), 2, "a control-plane node and a worker");
-    let settings = tree.output(DEV, "cluster_settings").await;
-    let settings: BTreeMap<String, String> = serde_json::from_value(settings["local"].clone()).unwrap();
-    assert_eq!(settings, page::settings(&tree::read("docs/environment-parity.md"), "dev-local"));
+    assert_eq!(tree.output(DEV, "cluster_settings").await["local"], serde_json::json!(settings::committed("dev-local")));
     tree.plan(DEV, &[]).await.is_empty_plan();
 
     let again = tree.apply(DEV, &[]).await.succeeds();
@@ -110,10 +93,15 @@ fn runs_the_documented_commands() {
     let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Override, Vec::new()).unwrap();
     let here = workspace.path();
     for folder in ["terraform", "talos", "scripts"] {
-        tree::copy(&repository().join(folder), &here.join(folder));
+        copy(&repository().join(folder), &here.join(folder));
     }
     let engine = open_engine();
     let [http, https] = free_ports();
+    // A fork has committed a lock file, with the checksum of another build.
+    let lock = format!(
+        "provider \"registry.terraform.io/inferadb/inferadb\" {{\n  version = \"{VERSION}\"\n  hashes = [\"h1:other\"]\n}}\n"
+    );
+    fs::write(here.join(format!("terraform/{DEV}/.terraform.lock.hcl")), lock).unwrap();
     let before = files_in(&here);
     let regions = format!(r#"{{local={{cidr_block="10.5.0.0/16",ports={{"80"={http},"443"={https}}}}}}}"#);
     let run = |program: &str, arguments: &[&str]| {
@@ -126,7 +114,7 @@ fn runs_the_documented_commands() {
             .env("TF_VAR_talos_image", variable("INFERADB_TEST_TALOS_IMAGE"))
             .env("TF_VAR_load_balancer_image", variable("INFERADB_TEST_PROXY_IMAGE"))
             .output()
-            .unwrap();
+            .unwrap_or_else(|error| panic!("{program}: {error}"));
         let output = format!("{}{}", String::from_utf8_lossy(&result.stdout), String::from_utf8_lossy(&result.stderr));
         assert!(result.status.success(), "{program}: {output}");
         output
@@ -137,12 +125,8 @@ fn runs_the_documented_commands() {
     run("scripts/dev-up.sh", &arguments);
     assert!(run("scripts/dev-up.sh", &arguments).contains("0 added, 0 changed, 0 destroyed"));
     let kubeconfig = here.join(".build/dev/kubeconfig");
-    if Command::new("kubectl").args(["version", "--client"]).output().is_ok() {
-        let response = run("kubectl", &["--kubeconfig", kubeconfig.to_str().unwrap(), "get", "--raw", "/readyz"]);
-        assert!(response.starts_with("ok"), "{response}");
-    } else {
-        println!("skipped: kubectl get --raw /readyz: there is no kubectl");
-    }
+    let response = run("kubectl", &["--kubeconfig", kubeconfig.to_str().unwrap(), "get", "--raw", "/readyz"]);
+    assert!(response.starts_with("ok"), "{response}");
     run("scripts/dev-down.sh", &arguments);
     assert_eq!(existing_objects(), Vec::<String>::new());
     assert_eq!(files_in(&here), before, "the scripts leave nothing behind");
@@ -166,11 +150,41 @@ fn files_in(folder: &Path) -> BTreeSet<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { files_in(&path) } else { [path].into() }).collect()
 }
 
-/// Sequential, because both use the same names on the engine.
-#[tokio::test(flavor = "multi_thread")]
-async fn the_dev_environment_works_with_terraform_opentofu_and_the_scripts() {
-    creates_and_destroys_the_environment(Kind::Terraform).await;
-    creates_and_destroys_the_environment(Kind::OpenTofu).await;
-    // The engine's proxy runs meanwhile.
-    tokio::task::block_in_place(runs_the_documented_commands);
+/// Waits until no other test of this module runs: all use the same names on the engine. Dropping the file lets the next one start.
+fn take_turn() -> fs::File {
+    let file =
+        fs::File::create(format!("{}.dev-environment.lock", variable("INFERADB_TEST_DOCKER_HOST").trim_start_matches("unix://")))
+            .unwrap();
+    let started = Instant::now();
+    while file.try_lock().is_err() {
+        assert!(started.elapsed() < Duration::from_mins(20), "another test of the dev environment does not end");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    file
+}
+
+mod docker {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Docker and Terraform"]
+    async fn terraform() {
+        let _turn = take_turn();
+        creates_and_destroys_the_environment(Kind::Terraform).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Docker and OpenTofu"]
+    async fn opentofu() {
+        let _turn = take_turn();
+        creates_and_destroys_the_environment(Kind::OpenTofu).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Docker, Terraform and kubectl"]
+    async fn documented_commands_work() {
+        let _turn = take_turn();
+        // The engine's proxy runs meanwhile.
+        tokio::task::block_in_place(runs_the_documented_commands);
+    }
 }

@@ -1,0 +1,61 @@
+//! The provider `hashicorp/aws`, as one process for all commands of a test. Terraform would start it several times for each command,
+//! and each start takes seconds.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use acceptance_tests::terraform::Kind;
+use sandbox::Sandbox;
+use serde_json::{Value as Json, json};
+use tempfile::TempDir;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::{Child, Command};
+
+/// A running provider. Dropping it stops the provider.
+pub(crate) struct AwsProvider {
+    _process: Child,
+    /// Contains its socket.
+    _directory: TempDir,
+    connection: Json,
+}
+
+impl AwsProvider {
+    /// Starts a provider that manages the resources in a sandbox.
+    pub(crate) async fn start(sandbox: &Sandbox) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let mut process = Command::new(test_support::program("terraform-provider-aws"))
+            .arg("-debug")
+            .env_clear()
+            .envs(["HOME", "TMPDIR"].map(|name| (name, directory.path())))
+            .envs(sandbox.env())
+            // S3 Control puts the account in front of the endpoint's host, and no resolver knows `123456789012.127.0.0.1`.
+            .env("HTTP_PROXY", sandbox.aws().endpoint())
+            // By default, it logs everything and lets Terraform filter.
+            .envs(["TF_LOG_SDK", "TF_LOG_SDK_PROTO", "TF_LOG_PROVIDER_AWS"].map(|name| (name, "off")))
+            .envs([("GOGC", "400"), ("GOMEMLIMIT", "1GiB")])
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .kill_on_drop(true)
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
+        let announced = tokio::time::timeout(Duration::from_mins(5), async {
+            loop {
+                let line = lines.next_line().await.unwrap().expect("terraform-provider-aws has exited");
+                if let Some(value) = line.trim().strip_prefix("TF_REATTACH_PROVIDERS=") {
+                    break serde_json::from_str::<Json>(value.trim_matches('\'')).unwrap();
+                }
+            }
+        });
+        let connection =
+            announced.await.expect("terraform-provider-aws does not start")["registry.terraform.io/hashicorp/aws"].take();
+        // A closed pipe would end the provider when it prints.
+        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
+        Self { _process: process, _directory: directory, connection }
+    }
+
+    /// Returns the value of `TF_REATTACH_PROVIDERS`, with which Terraform uses this process instead of installing the provider.
+    pub(crate) fn reattach(&self, kind: Kind) -> String {
+        json!({ format!("{}/hashicorp/aws", kind.registry()): self.connection }).to_string()
+    }
+}
