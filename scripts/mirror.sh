@@ -23,13 +23,13 @@ mirror=${1:-.build/mirror}
 
 provider=${INFERADB_PROVIDER:-}
 if [ -z "$provider" ]; then
-  scripts/need.sh rust
-  echo "Building the provider (the first build takes a few minutes)" >&2
-  cargo build --quiet --locked --workspace --bin terraform-provider-inferadb
+  cargo xtask preflight
+  echo "Building the provider" >&2
+  cargo build --quiet --locked --package terraform-provider-inferadb
   provider=${CARGO_TARGET_DIR:-target}/debug/terraform-provider-inferadb
 fi
 
-version=$(scripts/version.sh)
+version=$(sed -n '/^version = "/ { s/^[^"]*"\(.*\)"$/\1/p; q; }' Cargo.toml)
 platform=$(scripts/platform.sh)
 
 mkdir -p "$mirror"

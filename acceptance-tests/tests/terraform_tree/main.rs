@@ -23,7 +23,6 @@ mod module_tests;
 mod modules;
 mod page;
 mod patches;
-mod release;
 mod roles;
 mod sandbox_calls;
 mod settings;

@@ -1,0 +1,255 @@
+//! The cloud of a test, and assertions about it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use acceptance_tests::terraform::workspace::Install;
+use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use sandbox::ledger::{Call, Ledger, Outcome, Plane};
+use sandbox::nodes::NodeHost;
+use sandbox::{Object, Sandbox, SandboxConfig};
+
+use super::assertions;
+use super::configuration::Configuration;
+use super::engine::{Engine, OLDER_TALOS, required};
+
+/// Label of containers with their address in the region's network.
+const ADDRESS: &str = "inferadb.com/address";
+/// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's CAs takes a debug build 0.1 s each time.
+const TRUSTED_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/acceptance/harness/unused-ca.crt");
+/// Timeout of Terraform commands with real nodes, which pull images.
+const REAL_NODES: Duration = Duration::from_mins(30);
+
+/// The type of a cloud.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cloud {
+    Aws,
+    Docker,
+}
+
+/// A cloud with nodes for one test. It is deleted when the value is dropped.
+pub(crate) struct World {
+    stage: Stage,
+}
+
+enum Stage {
+    Aws(Sandbox),
+    Docker(Engine),
+}
+
+/// The existing cloud resources.
+#[derive(Clone, Debug)]
+pub(crate) struct Inventory(pub(crate) Vec<Object>);
+
+pub(crate) fn tool(kind: Kind) -> Tool {
+    Tool::find(kind).unwrap()
+}
+
+impl World {
+    /// Starts a sandbox of AWS.
+    pub(crate) async fn start() -> Self {
+        Self::start_with(SandboxConfig::default()).await
+    }
+
+    /// Starts a sandbox of AWS with this configuration.
+    pub(crate) async fn start_with(config: SandboxConfig) -> Self {
+        Self { stage: Stage::Aws(Sandbox::start(config).await.unwrap()) }
+    }
+
+    /// Starts a cloud of this type.
+    pub(crate) async fn start_on(cloud: Cloud) -> Self {
+        match cloud {
+            Cloud::Aws => Self::start().await,
+            Cloud::Docker => Self { stage: Stage::Docker(Engine::open()) },
+        }
+    }
+
+    /// Connects to the Docker engine. Also returns a cluster before and after an upgrade from [`OLDER_TALOS`].
+    pub(crate) async fn before_a_talos_upgrade_on_docker() -> (Self, Configuration, Configuration) {
+        let world = Self::start_on(Cloud::Docker).await;
+        let after = world.cluster();
+        let before = after.clone().with_cluster(|it| {
+            it.talos_version = OLDER_TALOS.to_owned();
+            it.image = Some(required("INFERADB_TEST_OLDER_TALOS_IMAGE"));
+        });
+        (world, before, after)
+    }
+
+    /// Returns the sandbox of AWS. Panics on Docker.
+    pub(crate) fn aws(&self) -> &Sandbox {
+        match &self.stage {
+            Stage::Aws(sandbox) => sandbox,
+            Stage::Docker(_) => panic!("this test is not for AWS"),
+        }
+    }
+
+    /// Returns the Docker engine. Panics on AWS.
+    pub(crate) fn docker(&self) -> &Engine {
+        match &self.stage {
+            Stage::Docker(engine) => engine,
+            Stage::Aws(_) => panic!("this test is for Docker"),
+        }
+    }
+
+    pub(crate) fn ledger(&self) -> &Ledger {
+        match &self.stage {
+            Stage::Aws(sandbox) => sandbox.ledger(),
+            Stage::Docker(engine) => engine.way.ledger(),
+        }
+    }
+
+    /// Returns the simulated nodes, or `None` for real nodes.
+    pub(crate) fn nodes(&self) -> Option<&NodeHost> {
+        match &self.stage {
+            Stage::Aws(sandbox) => sandbox.nodes(),
+            Stage::Docker(engine) => engine.nodes.as_ref(),
+        }
+    }
+
+    /// Returns a CIDR block for the region, whose addresses are reachable from this machine.
+    pub(crate) fn cidr(&self) -> String {
+        match &self.stage {
+            Stage::Aws(sandbox) => sandbox.vpc_cidr().to_string(),
+            Stage::Docker(engine) => engine.cidr(),
+        }
+    }
+
+    /// Returns a configuration with only a region.
+    pub(crate) fn region(&self) -> Configuration {
+        match &self.stage {
+            Stage::Aws(_) => Configuration::region(self.cidr()),
+            Stage::Docker(engine) => engine.region(),
+        }
+    }
+
+    /// Returns a configuration with a region, and a cluster with three control-plane nodes and two workers.
+    pub(crate) fn cluster(&self) -> Configuration {
+        match &self.stage {
+            Stage::Aws(_) => Configuration::cluster(self.cidr()),
+            Stage::Docker(_) => self.region().with(|it| it.cluster = Some(Engine::cluster())),
+        }
+    }
+
+    /// Returns a configuration with a region and a backup store.
+    pub(crate) fn backup(&self) -> Configuration {
+        self.region().with(|it| it.backup = Some(String::new()))
+    }
+
+    /// Returns a directory with this configuration.
+    pub(crate) fn workspace(&self, kind: Kind, configuration: &Configuration) -> Workspace {
+        let env = match &self.stage {
+            Stage::Aws(sandbox) => sandbox.env(),
+            Stage::Docker(engine) => engine.env(),
+        };
+        let mut workspace = Workspace::new(tool(kind), Install::Override, env).unwrap();
+        if matches!(self.stage, Stage::Aws(_)) {
+            workspace.set("SSL_CERT_FILE", TRUSTED_CA);
+        }
+        if self.nodes().is_none() {
+            workspace.allow(REAL_NODES);
+        }
+        workspace.write("main.tf", &configuration.hcl()).unwrap();
+        workspace
+    }
+
+    /// Runs a Python script with boto3, for out-of-band changes. Returns its output.
+    pub(crate) async fn run_boto3(&self, script: &str) -> String {
+        let output = assertions::python(&format!("import json, time\nimport boto3\n{script}"), self.aws().env()).await;
+        String::from_utf8_lossy(&output).trim().to_owned()
+    }
+
+    pub(crate) async fn inventory(&self) -> Inventory {
+        Inventory(match &self.stage {
+            Stage::Aws(sandbox) => sandbox.inventory().await.unwrap(),
+            Stage::Docker(engine) => engine.way.inventory(&engine.environment()).await.unwrap(),
+        })
+    }
+
+    /// Returns the ledger's names for the existing nodes. Empty for real nodes.
+    pub(crate) async fn node_ids(&self) -> BTreeSet<String> {
+        let inventory = self.inventory().await;
+        match &self.stage {
+            Stage::Aws(_) => inventory.machines(),
+            Stage::Docker(engine) => {
+                let addresses = inventory.of("machine").into_iter().filter_map(|machine| machine.tags.get(ADDRESS));
+                addresses.filter_map(|address| engine.node_at(address)).collect()
+            }
+        }
+    }
+
+    /// Asserts that all nodes booted with valid configs, and that nothing went wrong between them, such as a second etcd
+    /// cluster.
+    #[track_caller]
+    pub(crate) fn assert_valid_nodes(&self) {
+        let Some(nodes) = self.nodes() else { return };
+        assert_eq!(nodes.violations(), Vec::<String>::new());
+        assert!(nodes.boot_failures().is_empty(), "{:?}", nodes.boot_failures());
+    }
+
+    /// Asserts that no cloud resources are left.
+    pub(crate) async fn assert_empty(&self) {
+        self.assert_valid_nodes();
+        let inventory = self.inventory().await;
+        assert!(inventory.0.is_empty(), "resources are left in the cloud: {:#?}", inventory.0);
+    }
+
+    /// Asserts that no request after this one changed anything.
+    #[track_caller]
+    pub(crate) fn assert_unchanged_since(&self, number: u64) {
+        let changes: Vec<Call> = self.ledger().calls_after(number).into_iter().filter(is_change).collect();
+        assert!(changes.is_empty(), "there were changes: {changes:#?}");
+    }
+}
+
+impl Inventory {
+    pub(crate) fn of(&self, kind: &str) -> Vec<&Object> {
+        self.0.iter().filter(|object| object.kind == kind).collect()
+    }
+
+    /// Returns the IDs of the instances or containers of nodes.
+    pub(crate) fn machines(&self) -> BTreeSet<String> {
+        let machines = self.0.iter().filter(|object| ["instance", "machine"].contains(&object.kind.as_str()));
+        machines.map(|object| object.id.clone()).collect()
+    }
+
+    /// Returns the number of resources of each kind. Ignores tags that Docker stores as separate objects.
+    pub(crate) fn counts(&self) -> BTreeMap<String, usize> {
+        let mut counts = BTreeMap::new();
+        for object in self.0.iter().filter(|object| object.kind != "mark") {
+            *counts.entry(object.kind.clone()).or_default() += 1;
+        }
+        counts
+    }
+}
+
+/// Returns whether a request is meant to change something.
+pub(crate) fn is_change(call: &Call) -> bool {
+    match call.plane {
+        Plane::Cloud => !["Describe", "Get", "List", "Head", "Assume", "Decode", "GET ", "HEAD "]
+            .iter()
+            .any(|verb| call.action.starts_with(verb)),
+        Plane::Talos => matches!(
+            call.action.as_str(),
+            "ApplyConfiguration"
+                | "Bootstrap"
+                | "Reboot"
+                | "Reset"
+                | "Shutdown"
+                | "Upgrade"
+                | "EtcdLeaveCluster"
+                | "EtcdForfeitLeadership"
+                | "EtcdRemoveMember"
+                | "EtcdRemoveMemberByID"
+                | "ServiceRestart"
+                | "ServiceStop"
+                | "Pull"
+        ),
+        Plane::Kubernetes => !["GET ", "HEAD ", "get ", "list "].iter().any(|verb| call.action.starts_with(verb)),
+        Plane::Node => false,
+    }
+}
+
+/// Returns whether a request was applied.
+pub(crate) fn was_applied(call: &Call) -> bool {
+    matches!(call.outcome, Outcome::Ok | Outcome::Lost)
+}
