@@ -23,12 +23,12 @@ fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set. Run `cargo xtask test docker`, which starts the engine."))
 }
 
-/// Returns our containers, volumes and networks on an engine.
+/// Returns the containers, volumes and networks of `dev`. Other tests use the engine at the same time.
 fn existing_objects() -> Vec<String> {
     let lists: [&[&str]; 3] = [
-        &["ps", "--all", "--filter", "name=inferadb", "--format", "{{.Names}}"],
-        &["volume", "ls", "--filter", "name=inferadb", "--format", "{{.Name}}"],
-        &["network", "ls", "--filter", "name=inferadb", "--format", "{{.Name}}"],
+        &["ps", "--all", "--filter", "name=inferadb.dev.", "--format", "{{.Names}}"],
+        &["volume", "ls", "--filter", "name=inferadb.dev.", "--format", "{{.Name}}"],
+        &["network", "ls", "--filter", "name=inferadb.dev.", "--format", "{{.Name}}"],
     ];
     let list = |arguments: &&[&str]| {
         let result =
@@ -134,7 +134,7 @@ fn runs_the_documented_commands() {
     // Covers a `dev-up.sh` that was killed before Terraform wrote a state.
     for kind in ["volume", "network"] {
         let labels = ["--label", "inferadb.com/environment=dev", "--label", "inferadb.com/region=local"];
-        run("docker", &[&[kind, "create"][..], &labels, &["inferadb-left"]].concat());
+        run("docker", &[&[kind, "create"][..], &labels, &["inferadb.dev.left"]].concat());
     }
     assert!(!existing_objects().is_empty());
     fs::create_dir_all(here.join(".build/dev")).unwrap();

@@ -4,7 +4,6 @@
 #![allow(
     clippy::expect_used,
     clippy::panic,
-    clippy::print_stdout,
     clippy::unwrap_used,
     reason = "a failed assumption fails the test and names the line"
 )]

@@ -61,15 +61,19 @@ async fn terraform() {
     install_from_mirror(Kind::Terraform).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs OpenTofu"]
-async fn opentofu() {
-    install_from_mirror(Kind::OpenTofu).await;
-}
-
 #[test]
 fn git_does_not_ignore_lock_files() {
     let mut git = std::process::Command::new("git");
     git.args(["-c", "core.excludesFile=/dev/null", "check-ignore", "--no-index", "terraform/account/.terraform.lock.hcl"]);
     assert_eq!(git.current_dir(repository()).status().unwrap().code(), Some(1));
+}
+
+mod smoke {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs OpenTofu"]
+    async fn opentofu() {
+        install_from_mirror(Kind::OpenTofu).await;
+    }
 }
