@@ -233,15 +233,16 @@ async fn drill_in_staging(kind: Kind) {
     tree.assert_empty().await;
 }
 
-/// Asserts that an environment has a plan, and that its settings are already known and those of its clusters.
+/// Asserts that an environment has a plan, and that its settings are those of its clusters.
 async fn assert_planned_settings(environment: &str, options: &[&str], prefix: &str) {
     let tree = start(Kind::Terraform).await;
     tree.get(environment).await;
     tree.plan(environment, &[options, &["-out=plan"]].concat()).await.has_changes();
     let plan: Json = serde_json::from_str(&tree.run(environment, &["show", "-json", "plan"]).await.succeeds().stdout).unwrap();
     for region in ["nyc1", "sfo1"] {
-        let planned = &plan["output_changes"]["cluster_settings"]["after"][region];
-        settings::assert_same(planned, settings::committed(&format!("{prefix}-{region}")));
+        let change = &plan["output_changes"]["cluster_settings"];
+        let committed = settings::committed(&format!("{prefix}-{region}"));
+        settings::assert_planned(&change["after"][region], &change["after_unknown"][region], committed);
     }
 }
 

@@ -26,6 +26,19 @@ pub(crate) fn assert_same(output: &Json, expected: Settings) {
     assert_eq!(without_account(on_aws(output)), without_account(expected));
 }
 
+/// Asserts the same of a first plan. The values in `unknown` need an existing region, but their keys are compared.
+#[track_caller]
+pub(crate) fn assert_planned(known: &Json, unknown: &Json, expected: Settings) {
+    let mut planned: Settings = serde_json::from_value(known.clone()).unwrap();
+    let committed_bucket = &expected["FDB_BACKUP_BUCKET"];
+    let bucket = planned.get("FDB_BACKUP_BUCKET").unwrap_or(committed_bucket).clone();
+    for key in unknown.as_object().unwrap().keys() {
+        assert!(["ACCOUNT_ID", "FDB_BACKUP_BUCKET", "FDB_BACKUP_URL"].contains(&key.as_str()), "{key} is unknown in the plan");
+        planned.insert(key.clone(), expected.get(key).map(|value| value.replace(committed_bucket, &bucket)).unwrap_or_default());
+    }
+    assert_eq!(without_account(planned), without_account(expected));
+}
+
 /// Converts settings from the sandbox to those on AWS: the sandbox's S3 has another host and no TLS.
 fn on_aws(output: &Json) -> Settings {
     let mut settings: Settings = serde_json::from_value(output.clone()).unwrap();

@@ -84,7 +84,7 @@ output "backup_host" {
 }
 
 output "cluster_settings" {
-  description = "Data of the cluster's ConfigMap `cluster-settings`, which Flux substitutes in manifests. It has the same keys in every cluster and contains no secrets. All values are known during plan."
+  description = "Data of the cluster's ConfigMap `cluster-settings`, which Flux substitutes in manifests. It has the same keys in every cluster and contains no secrets. The account and the backup bucket may be unknown in the first plan."
   value = merge(
     var.settings,
     {

@@ -25,7 +25,7 @@ run "create" {
     error_message = "Only Let's Encrypt must be allowed to issue certificates: ${jsonencode(aws_route53_record.caa[0].records)}"
   }
   assert {
-    condition     = aws_route53_record.delegation[0].zone_id == run.parent.zone_id && aws_route53_record.this["docs"].name == "docs.child.test.inferadb.com"
+    condition     = aws_route53_record.delegation[0].zone_id == var.parent.zone_id && aws_route53_record.this["docs"].name == "docs.child.test.inferadb.com"
     error_message = "The parent must delegate to the zone, and record names must be inside the zone."
   }
 }
