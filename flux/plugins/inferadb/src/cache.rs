@@ -25,6 +25,10 @@ impl Cache {
         Cache(own.or_else(shared))
     }
 
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        self.0.as_deref()
+    }
+
     pub(crate) fn get(&self, key: &str) -> Option<String> {
         std::fs::read_to_string(self.0.as_ref()?.join(key)).ok()
     }

@@ -47,6 +47,10 @@ pub(crate) enum Error {
     Command { command: String, message: String },
     #[error("`{program}` was stopped: {why}")]
     Limit { program: String, why: String },
+    #[error("cannot download {url}: {why}")]
+    Download { url: String, why: String },
+    #[error("cannot reach {url}: {why}. Check the network and HTTPS_PROXY, or use `--mirror`.")]
+    Unreachable { url: String, why: String },
     #[error("kustomize build failed: {0}")]
     Kustomize(String),
     /// The same, if the cause can be located.

@@ -108,6 +108,11 @@ impl FluxVersion {
         self.minor.is_some()
     }
 
+    /// Returns the minor version of Flux 2, or the newest one if it is unknown.
+    pub(crate) fn minor(self) -> u32 {
+        self.minor.unwrap_or(NEWEST)
+    }
+
     /// Adds what is known from elsewhere.
     pub(crate) fn or(self, other: Self) -> Self {
         FluxVersion {
@@ -123,7 +128,7 @@ impl FluxVersion {
     }
 
     pub(crate) fn unset_variables(self) -> UnsetVariables {
-        let is_strict = self.strict.unwrap_or(self.minor.unwrap_or(NEWEST) >= FIRST_STRICT);
+        let is_strict = self.strict.unwrap_or(self.minor() >= FIRST_STRICT);
         if is_strict { UnsetVariables::Fail } else { UnsetVariables::BecomeEmpty }
     }
 }

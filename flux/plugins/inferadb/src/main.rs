@@ -1,4 +1,4 @@
-//! `flux inferadb`, a plugin of the Flux CLI that works on all clusters of a repository, without a cluster or the network.
+//! `flux inferadb`, a plugin of the Flux CLI that works on all clusters of a repository, without a cluster. Only `schemas` uses the network.
 //!
 //! `cli` parses the arguments and `commands` runs the command. Most commands build the clusters first (`fleet`): starting at a
 //! cluster's root Kustomization (`clusters`), each Kustomization is rendered by kustomize (`render`) and post-processed as
@@ -43,17 +43,15 @@ mod progress;
 mod re2;
 mod render;
 mod resource_set;
+mod schemas;
 mod scopes;
+mod settings_file;
 mod sops;
 mod source_ignore;
 mod sources;
 mod tree;
 mod variables;
 mod yaml;
-
-#[cfg(test)]
-#[path = "../tests/support/programs.rs"]
-mod test_programs;
 
 use cli::Cli;
 use commands::Status;

@@ -157,6 +157,10 @@ impl Sources {
             || self.is_generated(source)
     }
 
+    pub(crate) fn spec(&self, source: &str) -> Option<&Value> {
+        self.specs.get(source)
+    }
+
     /// Whether an ArtifactGenerator creates a source.
     pub(crate) fn is_generated(&self, source: &str) -> bool {
         self.generators_of(source).next().is_some()

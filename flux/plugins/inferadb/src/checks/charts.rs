@@ -39,7 +39,7 @@ pub(super) fn find_invalid_values<'c>(checker: &Checker<'c>) -> Vec<Violation<'c
 
 fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
     let mut results = Results::default();
-    if checker.context.charts.is_empty() {
+    if checker.context.charts.is_empty() && !checker.context.rules.is_strict {
         return results;
     }
     let mut charts = ChartCache { charts: checker.context.charts, parsed: HashMap::new() };

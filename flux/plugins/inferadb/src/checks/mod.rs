@@ -17,8 +17,8 @@ mod versions;
 mod waivers;
 
 use std::cell::{OnceCell, RefCell};
+use std::rc::Rc;
 
-use crate::crd::Definitions;
 use crate::field_path::PathSegment;
 use crate::fleet::{Applier, Cluster};
 use crate::helm::Charts;
@@ -28,7 +28,7 @@ use crate::object::Object;
 use crate::tree::Tree;
 pub(crate) use findings::{Finding, Report};
 pub(crate) use rules::{RULES, Rule};
-pub(crate) use schemas::{JsonSchemas, default_folder as default_schema_folder};
+pub(crate) use schemas::{ClusterSchemas, JsonSchemas};
 pub(crate) use selection::RuleSelection;
 
 /// What the rules are applied to.
@@ -38,8 +38,10 @@ pub(crate) struct Context<'c> {
     /// Whether `clusters` are all clusters of the repository.
     pub(crate) has_all_clusters: bool,
     pub(crate) tree: &'c Tree,
-    pub(crate) schemas: Option<&'c JsonSchemas>,
-    pub(crate) crds: &'c Definitions,
+    /// The schemas of each of `clusters`.
+    pub(crate) schemas: &'c [Rc<ClusterSchemas>],
+    /// Whether schemas must be downloaded first. That is reported once, and not for each object.
+    pub(crate) has_missing_downloads: bool,
     pub(crate) charts: &'c Charts,
     pub(crate) require_schemas: bool,
     /// Objects that exist only in the clusters.

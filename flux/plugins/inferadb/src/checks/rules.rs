@@ -178,7 +178,7 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "schema-missing",
-        requirement: "Schemas are valid. With `--require-schemas`, every kind has one and every CEL rule can be evaluated",
+        requirement: "Schemas are valid. With `--strict`, every kind has one. With `--require-schemas`, every CEL rule can be evaluated too",
         is_strict: false,
         check: schemas::find_missing_schemas,
     },

@@ -4,11 +4,9 @@ use std::collections::BTreeSet;
 
 use super::{RULES, Rule};
 use crate::error::{Error, Result};
+use crate::settings_file::{self, invalid};
 use crate::tree::Tree;
-use crate::yaml::{self, Kind, Node};
-
-/// Settings of the repository.
-const FILE: &str = ".flux-inferadb.yaml";
+use crate::yaml::{Kind, Node};
 
 /// The rules to check.
 #[derive(Debug, Default)]
@@ -25,12 +23,13 @@ impl RuleSelection {
         for rule in skipped {
             selection.skip(rule).map_err(|why| Error::Usage(format!("invalid `--skip-rule {rule}`: {why}")))?;
         }
-        if repository.has_file(FILE) {
-            let text = repository.text(FILE)?;
-            let node = yaml::parse_one(&text).map_err(|source| Error::Yaml { path: FILE.to_owned(), source })?;
-            selection.add_settings(&node)?;
-        }
+        selection.add_settings(&settings_file::read(repository)?)?;
         Ok(selection)
+    }
+
+    /// Whether a missing schema is a failure. `is_requested` is `--require-schemas`.
+    pub(crate) fn requires_schemas(&self, is_requested: bool) -> bool {
+        (self.is_strict || is_requested) && !self.skipped.contains("schema-missing")
     }
 
     pub(super) fn includes(&self, rule: &Rule) -> bool {
@@ -46,25 +45,14 @@ impl RuleSelection {
     }
 
     fn add_settings(&mut self, settings: &Node) -> Result<()> {
-        let invalid = |line: usize, why: &str| Error::Usage(format!("{FILE}:{line}: {why}"));
-        let entries = match &settings.kind {
-            Kind::Map(entries) => entries.as_slice(),
-            Kind::Null => &[],
-            _ => return Err(invalid(settings.line, "expected a mapping with `strict` and `skip-rules`")),
-        };
-        for entry in entries {
-            match (entry.key.as_str(), &entry.value.kind) {
-                ("strict", Kind::Bool(value)) => self.is_strict |= value,
-                ("skip-rules", Kind::List(rules)) => {
-                    for rule in rules {
-                        self.skip(rule.text().unwrap_or_default()).map_err(|why| invalid(rule.line, &why))?;
-                    }
-                }
-                ("strict", _) => return Err(invalid(entry.line, "`strict` must be `true` or `false`")),
-                ("skip-rules", _) => return Err(invalid(entry.line, "`skip-rules` must be a list of rules")),
-                (other, _) => {
-                    return Err(invalid(entry.line, &format!("unknown setting `{other}`. Use `strict` or `skip-rules`.")));
-                }
+        if let Some(entry) = settings.entry("strict") {
+            let Kind::Bool(value) = entry.value.kind else { return Err(invalid(entry.line, "`strict` must be `true` or `false`")) };
+            self.is_strict |= value;
+        }
+        if let Some(entry) = settings.entry("skip-rules") {
+            let Kind::List(rules) = &entry.value.kind else { return Err(invalid(entry.line, "`skip-rules` must be a list of rules")) };
+            for rule in rules {
+                self.skip(rule.text().unwrap_or_default()).map_err(|why| invalid(rule.line, &why))?;
             }
         }
         Ok(())

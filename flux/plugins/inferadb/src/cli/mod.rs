@@ -1,6 +1,7 @@
 //! The command line: arguments and help of all commands. This module only parses; `commands` does the work.
 
 mod new_region;
+mod schemas;
 mod shared;
 
 use std::path::PathBuf;
@@ -8,11 +9,12 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 pub(crate) use new_region::{NewRegionArgs, Provider};
-pub(crate) use shared::{ReleaseArgs, RenderArgs, RenderReleases, RepositoryArgs};
+pub(crate) use schemas::SchemasArgs;
+pub(crate) use shared::{KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases, RepositoryArgs};
 
 /// Build, check and compare the clusters of a Flux repository offline, as Flux 2.9 does.
 ///
-/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails.
+/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails, 3 if `schemas` cannot reach a server.
 #[derive(Debug, Parser)]
 #[command(name = "flux-inferadb", bin_name = "flux inferadb", version, max_term_width = 120)]
 pub(crate) struct Cli {
@@ -26,6 +28,7 @@ pub(crate) enum Command {
     Graph(GraphArgs),
     Diff(DiffArgs),
     Validate(ValidateArgs),
+    Schemas(SchemasArgs),
     Doctor(DoctorArgs),
     NewRegion(NewRegionArgs),
 }
@@ -145,7 +148,8 @@ pub(crate) enum DiffOutput {
 ///
 /// The rules cover builds, references, variables, versions, network policies and schemas. Each finding names the file, the line
 /// and the next step. To waive a rule for an object, annotate the object with `waive.inferadb.com/RULE: REASON`. The exit code is
-/// 1 if there are findings that are not waived.
+/// 1 if there are findings that are not waived. With `--strict`, it is 2 if `flux inferadb schemas` has not downloaded the
+/// schemas.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Check all clusters, and read Secrets that are not in Git from a file
@@ -160,12 +164,12 @@ pub(crate) struct ValidateArgs {
     /// Output format. `github` prints annotations for GitHub Actions
     #[arg(long, short, value_enum, default_value_t = ValidateOutput::Text)]
     pub(crate) output: ValidateOutput,
-    /// Path template for JSON schemas, in kubeconform's format [default: the folders `k8s` and `crds` in $INFERADB_SCHEMA_DIR or
-    /// ../shared/schemas]
+    /// Path template for JSON schemas, in kubeconform's format. Takes precedence over the JSON schemas of
+    /// `flux inferadb schemas`
     #[arg(long, value_name = "TEMPLATE")]
     pub(crate) schema_location: Vec<String>,
     /// File or folder with additional CustomResourceDefinitions. If Flux applies a CRD for the same kind, that CRD is used
-    /// instead [default: the folder `crd-manifests` in $INFERADB_SCHEMA_DIR or ../shared/schemas]
+    /// instead. Takes precedence over the CRDs of `flux inferadb schemas`
     #[arg(long, value_name = "PATH")]
     pub(crate) crd_location: Vec<PathBuf>,
     /// Report a finding if an object has no schema, or if this plugin cannot evaluate a CEL rule of its CRD

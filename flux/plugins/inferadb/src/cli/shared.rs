@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 
 /// The newest Kubernetes version that Flux 2.9 supports. A fixed default gives the same output on every machine.
-const KUBERNETES_VERSION: &str = "1.36.0";
+pub(crate) const KUBERNETES_VERSION: &str = "1.36.0";
 
 /// Options that find the clusters.
 #[derive(Args, Clone, Debug)]
@@ -48,16 +48,17 @@ pub(crate) struct ReleaseArgs {
     /// Whether to render Helm releases [default: auto for `build`, never for other commands]
     #[arg(long, value_name = "WHEN", value_enum)]
     pub(crate) releases: Option<RenderReleases>,
-    /// Path template for local charts, such as `DIR/{{.Chart}}-{{.Version}}.tgz` [default: the folder `charts` in
-    /// $INFERADB_SCHEMA_DIR or ../shared/schemas]
+    /// Path template for local charts, such as `DIR/{{.Chart}}-{{.Version}}.tgz`. Takes precedence over the charts of
+    /// `flux inferadb schemas`
     #[arg(long, value_name = "TEMPLATE")]
     pub(crate) chart_location: Vec<String>,
     /// helm executable [default: $HELM, .build/bin/helm, or helm on PATH]
     #[arg(long, value_name = "FILE")]
     pub(crate) helm: Option<PathBuf>,
-    /// Kubernetes version that charts see
-    #[arg(long, value_name = "VERSION", default_value = KUBERNETES_VERSION)]
-    pub(crate) kube_version: String,
+    /// Kubernetes version that charts see [default: 1.36.0]. For schemas, it overrides `schemas.kubernetes` in
+    /// `.flux-inferadb.yaml`
+    #[arg(long, value_name = "VERSION")]
+    pub(crate) kube_version: Option<String>,
     /// Additional API versions that charts see, as GROUP/VERSION or GROUP/VERSION/KIND. Built-in ones and those of the
     /// repository's CustomResourceDefinitions are included
     #[arg(long, value_name = "VERSION", value_delimiter = ',')]

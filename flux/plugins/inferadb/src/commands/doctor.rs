@@ -1,12 +1,12 @@
 //! `doctor`: checks that the other commands can work, and prints a fix for each problem.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use super::Status;
-use super::fleet_builder::find_repository;
+use super::fleet_builder::{FleetBuilder, find_repository};
 use crate::cache::Cache;
-use crate::checks::JsonSchemas;
 use crate::cli::{DoctorArgs, RenderArgs};
 use crate::clusters::{self, Definition, UnbuiltCluster};
 use crate::error::Result;
@@ -14,6 +14,7 @@ use crate::helm::{self, Helm};
 use crate::installed::{find_on_path, path_from_env};
 use crate::output::print;
 use crate::render::{Kustomize, VERSION};
+use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
 use crate::tree::Tree;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -48,7 +49,7 @@ pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
     let repository = find_repository(&args.repository)?;
     let mut checks = vec![check_git(), check_kustomize(args, &repository), check_helm(&repository), check_flux(), check_plugin()];
     checks.extend(check_clusters(args, &repository));
-    checks.push(check_schemas(&repository));
+    checks.push(check_schemas(args, &repository));
     let mut out = String::new();
     for check in &checks {
         let state = match check.state {
@@ -75,7 +76,7 @@ fn check_git() -> Check {
 fn check_kustomize(args: &RenderArgs, repository: &Path) -> Check {
     let has_own = repository.join("acceptance-tests/tools/kustomize/go.mod").is_file();
     let fix = if has_own {
-        "make .build/bin/kustomize".to_owned()
+        "cargo xtask tools kustomize".to_owned()
     } else {
         format!("go install sigs.k8s.io/kustomize/kustomize/v5@{VERSION}")
     };
@@ -95,7 +96,7 @@ fn check_kustomize(args: &RenderArgs, repository: &Path) -> Check {
 fn check_helm(repository: &Path) -> Check {
     let has_own = repository.join("acceptance-tests/tools/helm/go.mod").is_file();
     let fix = if has_own {
-        "make .build/bin/helm".to_owned()
+        "cargo xtask tools helm".to_owned()
     } else {
         format!("go install helm.sh/helm/v4/cmd/helm@{}", helm::VERSION)
     };
@@ -155,12 +156,25 @@ fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
     clusters.iter().map(check).collect()
 }
 
-fn check_schemas(repository: &Path) -> Check {
-    match JsonSchemas::in_default_folder(repository) {
-        Some(schemas) => ok(format!("JSON schemas ({})", schemas.locations().join(", "))),
-        None => warn(
-            "there are no JSON schemas, so `validate` does not check fields of objects",
-            "set INFERADB_SCHEMA_DIR to a folder with `k8s` and `crds`, or use `--schema-location`",
-        ),
+fn check_schemas(args: &RenderArgs, repository: &Path) -> Check {
+    let fix = "flux inferadb schemas";
+    let has_schemas = |folder: &SchemaFolder| folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default();
+    let Some(folder) = SchemaFolder::of_user().filter(has_schemas) else {
+        return warn("there are no schemas, so `validate` does not check fields of objects, and fails with `--strict`", fix);
+    };
+    if !folder.is_downloaded() {
+        return ok(format!("schemas of unknown versions ({})", folder.0.display()));
+    }
+    let missing = || -> Result<BTreeSet<String>> {
+        let tree = Tree::from_folder(repository)?;
+        let settings = Settings::read(&tree, None)?;
+        let clusters = FleetBuilder::new(args)?.build(&tree, &[], None)?;
+        let pins: Vec<Pin> = clusters.iter().flat_map(|cluster| pins_of(cluster, &settings)).collect();
+        Ok(pins.iter().filter(|pin| !folder.has(pin)).map(Pin::title).collect())
+    };
+    match missing() {
+        Ok(missing) if missing.is_empty() => ok(format!("schemas ({})", folder.0.display())),
+        Ok(missing) => warn(format!("the schemas of {} are not downloaded", Vec::from_iter(missing).join(", ")), fix),
+        Err(error) => warn("the versions of the schemas cannot be checked", error.to_string()),
     }
 }

@@ -8,6 +8,7 @@ mod fleet_builder;
 mod graph;
 mod new_region;
 mod releases;
+mod schemas;
 mod validate;
 
 use std::process::ExitCode;
@@ -23,6 +24,8 @@ pub(crate) enum Status {
     /// The command worked, and found problems or, with `diff --exit-code`, changes.
     Findings,
     Failure,
+    /// `schemas` cannot reach a server.
+    Unreachable,
 }
 
 impl From<Status> for ExitCode {
@@ -31,6 +34,7 @@ impl From<Status> for ExitCode {
             Status::Success => 0,
             Status::Findings => 1,
             Status::Failure => 2,
+            Status::Unreachable => 3,
         })
     }
 }
@@ -41,6 +45,7 @@ pub(crate) fn run(command: &Command) -> Result<Status> {
         Command::Graph(args) => graph::run(args),
         Command::Diff(args) => diff::run(args),
         Command::Validate(args) => validate::run(args),
+        Command::Schemas(args) => schemas::run(args),
         Command::Doctor(args) => doctor::run(args),
         Command::NewRegion(args) => new_region::run(args),
     }

@@ -1,18 +1,16 @@
 //! Sets up rendering of Helm releases.
 
-use std::path::Path;
-
 use super::fleet_builder::FleetBuilder;
-use crate::checks::default_schema_folder;
-use crate::cli::{ReleaseArgs, RenderReleases};
+use crate::cli::{KUBERNETES_VERSION, ReleaseArgs, RenderReleases};
 use crate::error::{Error, Result};
 use crate::helm::{Charts, Helm, ReleaseRenderer, Settings, VERSION, is_api_version, is_version};
 use crate::installed::path_from_env;
 use crate::output::print_warning;
+use crate::schemas::SchemaFolder;
 
 /// Returns the charts that are available on this machine.
-pub(super) fn local_charts(args: &ReleaseArgs, repository: &Path) -> Charts {
-    Charts::new(&args.chart_location, &default_schema_folder(repository))
+pub(super) fn local_charts(args: &ReleaseArgs) -> Charts {
+    Charts::new(&args.chart_location, SchemaFolder::of_user().map(|folder| folder.charts()).as_deref())
 }
 
 /// Returns a renderer, or nothing if releases are not to be rendered. `decoys` renders each release a second time, with other
@@ -27,8 +25,9 @@ pub(super) fn renderer(
     if when == RenderReleases::Never {
         return Ok(None);
     }
-    if !is_version(&args.kube_version) {
-        let message = format!("invalid `--kube-version {}`: use the format MAJOR.MINOR or MAJOR.MINOR.PATCH", args.kube_version);
+    let kube_version = args.kube_version.as_deref().unwrap_or(KUBERNETES_VERSION);
+    if !is_version(kube_version) {
+        let message = format!("invalid `--kube-version {kube_version}`: use the format MAJOR.MINOR or MAJOR.MINOR.PATCH");
         return Err(Error::Usage(message));
     }
     if let Some(version) = args.api_versions.iter().find(|version| !is_api_version(version)) {
@@ -49,8 +48,8 @@ pub(super) fn renderer(
     }
     Ok(Some(ReleaseRenderer::new(Settings {
         helm,
-        charts: local_charts(args, &builder.repository),
-        kube_version: args.kube_version.clone(),
+        charts: local_charts(args),
+        kube_version: kube_version.to_owned(),
         api_versions: args.api_versions.clone(),
         required: when == RenderReleases::Always,
         decoys,

@@ -63,13 +63,9 @@ struct File {
 }
 
 impl Definitions {
-    /// Reads the given files and folders, or the `crd-manifests` folder next to the schemas.
-    pub(crate) fn read(locations: &[PathBuf], schemas: &Path) -> Result<Self> {
+    /// Reads files and folders. The first definition of a kind is used.
+    pub(crate) fn read(locations: &[PathBuf]) -> Result<Self> {
         let mut files = Vec::new();
-        let default = schemas.join("crd-manifests");
-        if locations.is_empty() && default.is_dir() {
-            read_files(&default, &mut files)?;
-        }
         for location in locations {
             read_files(location, &mut files)?;
         }

@@ -5,7 +5,6 @@
 use serde_json::{Value as Json, json};
 
 use super::{Template, TemplateError, Value};
-use crate::test_programs;
 
 /// The number of generated templates.
 const GENERATED: usize = 6000;
@@ -216,7 +215,7 @@ fn generated() -> Vec<String> {
 fn renders_templates_like_go() {
     let templates: Vec<String> = TEMPLATES.iter().map(|template| (*template).to_owned()).chain(generated()).collect();
     let requests: Vec<Json> = templates.iter().map(|template| json!({"template": template, "inputs": inputs()})).collect();
-    let answers = test_programs::ask("flux-oracle", &requests);
+    let answers = test_support::oracle::ask("flux-oracle", &requests);
     let inputs = Value::from_json(&inputs());
     let (mut equal, mut unsupported, mut different) = (0, 0, Vec::new());
     for (index, (template, theirs)) in templates.iter().zip(&answers).enumerate() {

@@ -55,6 +55,16 @@ pub(crate) fn chart_reference(cluster: &Cluster, release: &Object) -> std::resul
     }
 }
 
+/// Returns the kind and the `spec` of the HelmRepository or OCIRepository that a [`ChartReference::Repository`] comes from.
+pub(crate) fn chart_repository<'c>(cluster: &'c Cluster, release: &'c Object) -> Option<(&'static str, &'c Value)> {
+    match definition(cluster, release).ok()? {
+        Definition::HelmChart { spec, namespace } => {
+            Some(("HelmRepository", cluster.sources.spec(&source_name(&spec["sourceRef"], namespace))?))
+        }
+        Definition::OciRepository(source) => Some(("OCIRepository", &source.0["spec"])),
+    }
+}
+
 /// The object or field that defines a release's chart.
 enum Definition<'c> {
     /// The `spec` of a HelmChart.
@@ -120,7 +130,7 @@ pub(super) fn find_chart(
                     charts.candidates(&name, &version).iter().map(|path| format!("`{}`", path.display())).collect();
                 let tried = if paths.is_empty() { String::new() } else { format!(" at {}", paths.join(", ")) };
                 Err(Error::NotRendered(format!(
-                    "its chart {name} {version} was not found{tried}. Set the location of its folder or archive with `--chart-location`."
+                    "its chart {name} {version} was not found{tried}. Run `flux inferadb schemas`, or set the location of its folder or archive with `--chart-location`."
                 )))
             }
         },

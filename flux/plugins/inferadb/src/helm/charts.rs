@@ -25,15 +25,11 @@ pub(crate) struct Charts {
 }
 
 impl Charts {
-    /// Uses the given locations, or the `charts` folder next to the schemas.
-    pub(crate) fn new(locations: &[String], schemas: &Path) -> Self {
+    /// Uses the given locations, and then the charts in a folder if it exists.
+    pub(crate) fn new(locations: &[String], folder: Option<&Path>) -> Self {
         let mut locations = locations.to_vec();
-        if locations.is_empty() {
-            let folder = schemas.join("charts");
-            if folder.is_dir() {
-                locations.push(folder.join("{{.Chart}}-{{.Version}}").display().to_string());
-            }
-        }
+        let folder = folder.filter(|folder| folder.is_dir());
+        locations.extend(folder.map(|folder| folder.join("{{.Chart}}-{{.Version}}").display().to_string()));
         Charts { locations, read: Mutex::default() }
     }
 
@@ -102,7 +98,7 @@ pub(crate) fn has_default_values(chart: &Tree, _: &str) -> bool {
 }
 
 /// Unpacks an archive, in which all files are in one folder.
-fn unpack(bytes: &[u8], path: &str) -> Result<Tree> {
+pub(crate) fn unpack(bytes: &[u8], path: &str) -> Result<Tree> {
     let invalid = |reason: &dyn std::fmt::Display| Error::Chart(format!("`{path}` is not a chart archive: {reason}"));
     let mut archive = tar::Archive::new(GzDecoder::new(bytes).take(MAX_BYTES));
     let mut files = BTreeMap::new();

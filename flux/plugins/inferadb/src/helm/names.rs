@@ -49,7 +49,7 @@ pub(crate) fn is_api_version(text: &str) -> bool {
 }
 
 /// Rejects chart names and versions that would be a path to another folder. A name can contain folders of an OCI registry.
-pub(super) fn check_chart(name: &str, version: &str) -> Result<()> {
+pub(crate) fn check_chart(name: &str, version: &str) -> Result<()> {
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.');
     let is_part = |part: &str| !matches!(part, "" | "." | "..") && part.bytes().all(is_valid);
     if !name.split('/').all(is_part) {

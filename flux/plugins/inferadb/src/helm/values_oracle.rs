@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use super::values::{ComposedValues, SecretValues, compose_values};
 use crate::field_path::PathSegment;
 use crate::object::Object;
-use crate::test_programs;
 use crate::variables::ConfigStore;
 use crate::yaml;
 
@@ -204,7 +203,7 @@ fn composes_values_like_flux() {
         })
         .collect();
     let requests: Vec<Value> = cases.iter().map(|(release, objects)| json!({"release": release, "objects": objects})).collect();
-    let answers = test_programs::ask("flux-oracle", &requests);
+    let answers = test_support::oracle::ask("flux-oracle", &requests);
     let (mut equal, mut rejected, mut different) = (0, 0, Vec::new());
     for ((release, objects), theirs) in cases.iter().zip(&answers) {
         let mut config = ConfigStore::default();

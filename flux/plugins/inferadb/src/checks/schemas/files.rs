@@ -24,24 +24,18 @@ pub(crate) struct JsonSchemas {
 }
 
 impl JsonSchemas {
-    /// Uses the schemas in `k8s` and `crds` of the default folder, if it exists.
-    pub(crate) fn in_default_folder(repository: &Path) -> Option<Self> {
-        let folder = default_folder(repository);
-        let file = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
-        let locations = ["k8s", "crds"].map(|part| folder.join(part).join(file).display().to_string());
-        folder.is_dir().then(|| JsonSchemas { locations: locations.to_vec(), parsed: RefCell::default() })
-    }
-
-    /// Uses the schemas at `--schema-location`.
-    pub(crate) fn at(locations: &[String]) -> Result<Self> {
+    /// Uses the schemas at `--schema-location`, and then those in folders with a subfolder for each group.
+    pub(crate) fn new(locations: &[String], folders: &[PathBuf]) -> Result<Self> {
         for location in locations {
             check_location(location).map_err(|why| Error::Usage(format!("invalid `--schema-location {location}`: {why}")))?;
         }
-        Ok(JsonSchemas { locations: locations.to_vec(), parsed: RefCell::default() })
+        let file = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
+        let folders = folders.iter().map(|folder| folder.join(file).display().to_string());
+        Ok(JsonSchemas { locations: locations.iter().cloned().chain(folders).collect(), parsed: RefCell::default() })
     }
 
-    pub(crate) fn locations(&self) -> &[String] {
-        &self.locations
+    pub(super) fn is_empty(&self) -> bool {
+        self.locations.is_empty()
     }
 
     /// Returns the schema of an object's kind and API version.
@@ -79,15 +73,9 @@ impl JsonSchemas {
     }
 }
 
-/// Returns the folder of schemas and charts for which no location is given.
-pub(crate) fn default_folder(repository: &Path) -> PathBuf {
-    let folder = std::env::var_os("INFERADB_SCHEMA_DIR").map(PathBuf::from);
-    folder.unwrap_or_else(|| repository.join("../shared/schemas"))
-}
-
 fn check_location(location: &str) -> std::result::Result<(), String> {
     if location.contains("://") {
-        return Err("schemas are not downloaded. Use a local path.".to_owned());
+        return Err("URLs are not supported. Use a local path, or `flux inferadb schemas`.".to_owned());
     }
     let Some((fixed, _)) = location.split_once("{{") else {
         return Err(

@@ -13,13 +13,25 @@ use jsonschema::Validator;
 use serde_json::Value;
 
 use super::{Checker, Subject, Violation, subjects, versions};
-use crate::crd::{self, Definition, Version};
+use crate::crd::{self, Definition, Definitions, Version};
 use crate::field_path::{PathSegment, parse_path};
 use crate::object::Object;
 pub(super) use files::parse_schema;
-pub(crate) use files::{JsonSchemas, default_folder};
+pub(crate) use files::JsonSchemas;
 use messages::field_name;
 pub(super) use messages::parse_pointer;
+
+/// The schemas of a cluster, in addition to the definitions that it applies.
+pub(crate) struct ClusterSchemas {
+    pub(crate) json: JsonSchemas,
+    pub(crate) crds: Definitions,
+}
+
+impl ClusterSchemas {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.json.is_empty() && self.crds.is_empty()
+    }
+}
 
 /// The violations of the three rules, found in one pass.
 #[derive(Default)]
@@ -53,13 +65,13 @@ pub(super) fn find_missing_schemas<'c>(checker: &Checker<'c>) -> Vec<Violation<'
 
 fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
     let mut pass = Pass { checker, results: Results::default(), valid_custom_resources: Vec::new() };
-    for cluster in checker.context.clusters {
+    for (cluster, schemas) in checker.context.clusters.iter().zip(checker.context.schemas) {
         let objects = subjects(cluster).map(|subject| subject.object);
         let definitions: Vec<&Object> =
             objects.filter(|object| object.is("apiextensions.k8s.io", "CustomResourceDefinition")).collect();
         for subject in subjects(cluster) {
             pass.results.invalid_objects.extend(metadata::check(checker, subject));
-            pass.check_object(subject, &definitions);
+            pass.check_object(subject, schemas, &definitions);
         }
     }
     pass.evaluate_crd_rules();
@@ -82,9 +94,9 @@ struct CustomResource<'c> {
 
 impl<'c> Pass<'_, 'c> {
     /// Checks an object. `definitions` are the CustomResourceDefinitions that its cluster applies.
-    fn check_object(&mut self, subject: Subject<'c>, definitions: &[&Object]) {
+    fn check_object(&mut self, subject: Subject<'c>, schemas: &ClusterSchemas, definitions: &[&Object]) {
         let object = subject.object;
-        match self.checker.context.crds.find(definitions, object) {
+        match schemas.crds.find(definitions, object) {
             Ok(Some(Definition::Version(version))) => {
                 let object = version.with_defaults(&object.0);
                 // Rules often compare values, and all placeholders are equal.
@@ -104,7 +116,7 @@ impl<'c> Pass<'_, 'c> {
                 });
                 self.results.invalid_objects.push(if is_own { violation } else { violation.strict() });
             }
-            Ok(None) => self.check_json_schema(subject, definitions),
+            Ok(None) => self.check_json_schema(subject, schemas, definitions),
             Err(error) => self.report_missing_schema(subject, error.to_string()),
         }
     }
@@ -141,18 +153,16 @@ impl<'c> Pass<'_, 'c> {
         errors.is_empty()
     }
 
-    fn check_json_schema(&mut self, subject: Subject<'c>, definitions: &[&Object]) {
+    fn check_json_schema(&mut self, subject: Subject<'c>, schemas: &ClusterSchemas, definitions: &[&Object]) {
         let object = subject.object;
         let context = self.checker.context;
-        if let Some(kind) = context.crds.suggest_kind(definitions, object, differs_in_case) {
+        if let Some(kind) = schemas.crds.suggest_kind(definitions, object, differs_in_case) {
             return self.report_misspelled_kind(subject, &kind);
         }
-        let schema = match context.schemas {
-            Some(schemas) => schemas.find(object),
-            None if context.crds.is_empty() => return,
-            None => Ok(None),
-        };
-        match schema {
+        if schemas.is_empty() {
+            return;
+        }
+        match schemas.json.find(object) {
             // Files of schemas have lower-case names, but the API server distinguishes case.
             Ok(Some(_)) if is_lower_case_built_in(object) => {
                 let message = format!("`kind`: unknown kind `{}`. Built-in kinds start with a capital letter.", object.kind());
@@ -160,14 +170,16 @@ impl<'c> Pass<'_, 'c> {
             }
             Ok(Some(schema)) => _ = self.matches_schema(subject, &schema, &object.0),
             Ok(None) => {
-                let similar = context.schemas.and_then(|schemas| schemas.find_similar_kind(object));
-                if let Some(kind) = similar.or_else(|| context.crds.suggest_kind(definitions, object, is_misspelled)) {
+                let similar = schemas.json.find_similar_kind(object);
+                if let Some(kind) = similar.or_else(|| schemas.crds.suggest_kind(definitions, object, is_misspelled)) {
                     return self.report_misspelled_kind(subject, &kind);
                 }
                 let kind = format!("{} {}", object.api_version(), object.kind());
                 *self.results.kinds_without_schema.entry(kind.clone()).or_default() += 1;
-                if context.require_schemas {
-                    let message = format!("no schema for {kind}. Add one with `--schema-location` or `--crd-location`.");
+                if context.rules.requires_schemas(context.require_schemas) && !context.has_missing_downloads {
+                    let message = format!(
+                        "no schema for {kind}. Add its CRD to `schemas.crds` in `.flux-inferadb.yaml` and run `flux inferadb schemas`, or use `--crd-location`."
+                    );
                     self.report_missing_schema(subject, message);
                 }
             }

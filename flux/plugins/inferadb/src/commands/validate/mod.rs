@@ -1,13 +1,13 @@
 //! `validate`: checks the objects of each cluster. The rules are in `checks`.
 
 mod report;
+mod schemas;
 
 use super::fleet_builder::{FleetBuilder, print_skipped};
 use super::{Status, releases};
-use crate::checks::{self, Context, JsonSchemas, RULES, Rule, RuleSelection};
+use crate::checks::{self, Context, RULES, Rule, RuleSelection};
 use crate::cli::{RenderReleases, ValidateArgs, ValidateOutput};
-use crate::crd::Definitions;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::escape::escape_line;
 use crate::fleet::Cluster;
 use crate::output::{has_colors, print, print_message};
@@ -20,24 +20,20 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         return Ok(Status::Success);
     }
     let builder = FleetBuilder::new(&args.render)?;
-    let schemas = match args.schema_location.as_slice() {
-        [] => JsonSchemas::in_default_folder(&builder.repository),
-        locations => Some(JsonSchemas::at(locations)?),
-    };
-    let crds = Definitions::read(&args.crd_location, &checks::default_schema_folder(&builder.repository))?;
     let tree = Tree::from_folder(&builder.repository)?;
     let rules = RuleSelection::new(args.strict, &args.skip_rule, &tree)?;
     let releases = releases::renderer(&args.releases, &builder, RenderReleases::Never, false)?;
     let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
     clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
+    let schemas = schemas::find(args, &tree, &clusters)?;
     let report = checks::run(&Context {
         rules: &rules,
         clusters: &clusters,
         has_all_clusters: args.clusters.is_empty(),
         tree: &tree,
-        schemas: schemas.as_ref(),
-        crds: &crds,
-        charts: &releases::local_charts(&args.releases, &builder.repository),
+        schemas: &schemas.clusters,
+        has_missing_downloads: schemas.missing.is_some(),
+        charts: &releases::local_charts(&args.releases),
         require_schemas: args.require_schemas,
         external_objects: &builder.external_values.objects,
     });
@@ -48,6 +44,9 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         ValidateOutput::Github => report::github(&report),
     });
     print_skipped(&clusters);
-    print_message(&escape_line(&report::summary(&report, schemas.is_some() || !crds.is_empty())));
+    print_message(&escape_line(&report::summary(&report, schemas.missing.as_deref())));
+    if let Some(missing) = schemas.missing.filter(|_| rules.requires_schemas(args.require_schemas)) {
+        return Err(Error::Usage(format!("validation is incomplete: {missing}")));
+    }
     Ok(if report.findings.is_empty() { Status::Success } else { Status::Findings })
 }

@@ -44,16 +44,17 @@ fn clusters(finding: &Finding) -> String {
 }
 
 /// Summarizes the report in one line, with everything that was not checked.
-pub(super) fn summary(report: &Report, has_schemas: bool) -> String {
+pub(super) fn summary(report: &Report, missing_schemas: Option<&str>) -> String {
     let mut out = format!(
         "{} checked: {}, {} waived",
         plural(report.objects, "object"),
         plural(report.findings.len(), "finding"),
         report.waived.len()
     );
-    if !has_schemas {
-        out.push_str("; schemas not checked, as none are available; add them with `--schema-location` or `--crd-location`");
-    } else if !report.kinds_without_schema.is_empty() {
+    if let Some(missing) = missing_schemas {
+        let _ = write!(out, "; {missing}");
+    }
+    if !report.kinds_without_schema.is_empty() {
         let objects = report.kinds_without_schema.values().sum();
         let _ = write!(out, "; no schema for {}: {}", plural(objects, "object"), keys(&report.kinds_without_schema));
     }
@@ -62,7 +63,7 @@ pub(super) fn summary(report: &Report, has_schemas: bool) -> String {
         let _ = write!(out, "; {} not supported: {}", plural(rules, "CRD rule"), keys(&report.unsupported_crd_rules));
     }
     if !report.unavailable_charts.is_empty() {
-        let _ = write!(out, "; charts not available: {}; add them with `--chart-location`", keys(&report.unavailable_charts));
+        let _ = write!(out, "; charts not available: {}; add them with `flux inferadb schemas` or `--chart-location`", keys(&report.unavailable_charts));
     }
     if !report.incomplete_clusters.is_empty() {
         let _ = write!(out, "; references not checked in {} (not fully rendered)", report.incomplete_clusters.join(", "));

@@ -1,0 +1,46 @@
+//! Finds the schemas of each cluster: those in the options, and then those in the folder of schemas.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use crate::checks::{ClusterSchemas, JsonSchemas};
+use crate::cli::ValidateArgs;
+use crate::crd::Definitions;
+use crate::error::Result;
+use crate::fleet::Cluster;
+use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
+use crate::tree::Tree;
+
+pub(super) struct FleetSchemas {
+    /// In the order of the clusters.
+    pub(super) clusters: Vec<Rc<ClusterSchemas>>,
+    /// Which schemas must be downloaded, with the command for it.
+    pub(super) missing: Option<String>,
+}
+
+pub(super) fn find(args: &ValidateArgs, tree: &Tree, clusters: &[Cluster]) -> Result<FleetSchemas> {
+    let settings = Settings::read(tree, args.releases.kube_version.as_deref())?;
+    let folder = SchemaFolder::of_user();
+    let downloaded = folder.as_ref().filter(|folder| folder.is_downloaded());
+    let mut read: BTreeMap<Locations, Rc<ClusterSchemas>> = BTreeMap::new();
+    let (mut schemas, mut missing) = (Vec::new(), BTreeSet::new());
+    for cluster in clusters {
+        let pins = pins_of(cluster, &settings);
+        missing.extend(pins.iter().filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin))).map(Pin::title));
+        let locations = folder.as_ref().map(|folder| folder.locations(&pins)).unwrap_or_default();
+        if !read.contains_key(&locations) {
+            let json = JsonSchemas::new(&args.schema_location, &locations.json_schemas)?;
+            let crds = Definitions::read(&[&args.crd_location[..], &locations.crds].concat())?;
+            read.insert(locations.clone(), Rc::new(ClusterSchemas { json, crds }));
+        }
+        schemas.extend(read.get(&locations).cloned());
+    }
+    let missing = if !missing.is_empty() {
+        Some(format!("the schemas of {} are not downloaded", Vec::from_iter(missing).join(", ")))
+    } else if schemas.iter().all(|schemas| schemas.is_empty()) {
+        Some("schemas not checked, as none are available".to_owned())
+    } else {
+        None
+    };
+    Ok(FleetSchemas { clusters: schemas, missing: missing.map(|what| format!("{what}; run `flux inferadb schemas`")) })
+}

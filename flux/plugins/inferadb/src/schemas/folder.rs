@@ -1,0 +1,189 @@
+//! The folder of schemas.
+//!
+//! | path | content |
+//! | --- | --- |
+//! | `pinned/KEY/`, `pinned/KEY.tgz` | the schemas and the chart of a pin. The folder appears last, and complete |
+//! | `charts/NAME-VERSION.tgz` | charts |
+//! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
+//!
+//! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds` and `crd-manifests`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::pins::{Origin, Pin};
+use crate::cache::Cache;
+use crate::error::{Error, Result};
+use crate::installed::path_from_env;
+
+/// Contents by their [`relative_path`].
+pub(crate) type Files = BTreeMap<String, Vec<u8>>;
+
+const PINNED: &str = "pinned";
+const BUILT_IN: &str = "k8s";
+const DEFINITIONS: &str = "crd-manifests";
+
+pub(crate) struct SchemaFolder(pub(crate) PathBuf);
+
+/// The folders with the schemas of a cluster.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Locations {
+    pub(crate) json_schemas: Vec<PathBuf>,
+    pub(crate) crds: Vec<PathBuf>,
+}
+
+impl SchemaFolder {
+    /// Returns `$INFERADB_SCHEMA_DIR`, or `schemas` in the user's cache. The folder may not exist.
+    pub(crate) fn of_user() -> Option<Self> {
+        path_from_env("INFERADB_SCHEMA_DIR").or_else(|| Some(Cache::of_user().folder()?.join("schemas"))).map(SchemaFolder)
+    }
+
+    /// Whether `flux inferadb schemas` has written to the folder.
+    pub(crate) fn is_downloaded(&self) -> bool {
+        self.0.join(PINNED).is_dir()
+    }
+
+    pub(crate) fn has(&self, pin: &Pin) -> bool {
+        self.schemas_of(pin).is_dir()
+    }
+
+    pub(crate) fn charts(&self) -> PathBuf {
+        self.0.join("charts")
+    }
+
+    /// Returns the existing folders for a cluster with these pins. Schemas of other versions are never used.
+    pub(crate) fn locations(&self, pins: &BTreeSet<Pin>) -> Locations {
+        let mut locations = Locations::default();
+        if self.is_downloaded() {
+            for pin in pins {
+                let folders = if is_built_in(pin) { &mut locations.json_schemas } else { &mut locations.crds };
+                folders.push(self.schemas_of(pin));
+            }
+        } else {
+            locations.json_schemas = vec![self.0.join(BUILT_IN), self.0.join("crds")];
+            locations.crds = vec![self.0.join(DEFINITIONS)];
+        }
+        locations.json_schemas.retain(|folder| folder.is_dir());
+        locations.crds.retain(|folder| folder.is_dir());
+        locations
+    }
+
+    /// Fails if writing could replace somebody's files.
+    pub(crate) fn check_writable(&self) -> Result<()> {
+        if self.is_downloaded() || fs::read_dir(&self.0).into_iter().flatten().next().is_none() {
+            return Ok(());
+        }
+        Err(Error::Usage(format!(
+            "`{}` contains files that `flux inferadb schemas` did not write. Choose an empty folder with `--dir` or INFERADB_SCHEMA_DIR.",
+            self.0.display()
+        )))
+    }
+
+    /// Returns the archive of a chart, if it was downloaded before.
+    pub(crate) fn archive(&self, pin: &Pin) -> Option<Vec<u8>> {
+        fs::read(self.archive_of(pin)).ok()
+    }
+
+    pub(crate) fn put_archive(&self, pin: &Pin, archive: &[u8]) -> Result<()> {
+        write(&self.archive_of(pin), archive)?;
+        let name = pin.name.rsplit('/').next().unwrap_or_default();
+        write(&self.charts().join(format!("{name}-{}.tgz", pin.version)), archive)
+    }
+
+    /// Adds schemas to a pin. Other fleets may have enabled other definitions of the same chart, so none are removed.
+    pub(crate) fn put(&self, pin: &Pin, files: &Files) -> Result<()> {
+        let target = self.schemas_of(pin);
+        if !target.is_dir() {
+            let staged = self.stage(files)?;
+            // Another process may be faster.
+            match fs::rename(staged.path(), &target) {
+                Err(source) if !target.is_dir() => return Err(Error::Write { path: target, source }),
+                _ => {}
+            }
+        }
+        files.iter().try_for_each(|(path, content)| write(&target.join(path), content))
+    }
+
+    /// Replaces `k8s` and `crd-manifests` by the schemas of these pins. The first pin that has a kind provides it.
+    pub(crate) fn export(&self, pins: &BTreeSet<Pin>) -> Result<()> {
+        for (name, built_in) in [(BUILT_IN, true), (DEFINITIONS, false)] {
+            let mut files = Files::new();
+            for pin in pins.iter().rev().filter(|pin| is_built_in(pin) == built_in) {
+                files.extend(read(&self.schemas_of(pin))?);
+            }
+            let target = self.0.join(name);
+            if read(&target).is_ok_and(|existing| existing == files) {
+                continue;
+            }
+            let (staged, previous) = (self.stage(&files)?, self.stage(&Files::new())?);
+            let _ = fs::rename(&target, previous.path());
+            fs::rename(staged.path(), &target).map_err(|source| Error::Write { path: target, source })?;
+        }
+        Ok(())
+    }
+
+    /// Writes files to a temporary folder on the same file system.
+    fn stage(&self, files: &Files) -> Result<tempfile::TempDir> {
+        let parent = self.0.join(PINNED);
+        let staged = fs::create_dir_all(&parent).and_then(|()| tempfile::tempdir_in(&parent));
+        let staged = staged.map_err(|source| Error::Write { path: parent, source })?;
+        files.iter().try_for_each(|(path, content)| write(&staged.path().join(path), content))?;
+        Ok(staged)
+    }
+
+    fn schemas_of(&self, pin: &Pin) -> PathBuf {
+        self.0.join(PINNED).join(pin.key())
+    }
+
+    fn archive_of(&self, pin: &Pin) -> PathBuf {
+        self.0.join(PINNED).join(format!("{}.tgz", pin.key()))
+    }
+}
+
+fn is_built_in(pin: &Pin) -> bool {
+    matches!(pin.origin, Origin::OpenApi(_))
+}
+
+/// Returns `GROUP/FILE`, or nothing if a downloaded name could lead to another folder.
+pub(super) fn relative_path(group: &str, file: &str) -> Option<String> {
+    let is_name = |name: &str| {
+        let is_valid = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
+        name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.chars().all(is_valid)
+    };
+    (is_name(group) && is_name(file)).then(|| format!("{group}/{file}"))
+}
+
+fn read(folder: &Path) -> Result<Files> {
+    let read = || -> std::io::Result<Files> {
+        let mut files = Files::new();
+        for group in fs::read_dir(folder)? {
+            let group = group?;
+            for file in fs::read_dir(group.path())? {
+                let file = file?;
+                let path = relative_path(&group.file_name().to_string_lossy(), &file.file_name().to_string_lossy());
+                if let Some(path) = path {
+                    files.insert(path, fs::read(file.path())?);
+                }
+            }
+        }
+        Ok(files)
+    };
+    read().map_err(|source| Error::Read { path: folder.to_owned(), source })
+}
+
+/// Writes a file atomically, unless it already has this content.
+fn write(path: &Path, content: &[u8]) -> Result<()> {
+    if fs::read(path).is_ok_and(|existing| existing == content) {
+        return Ok(());
+    }
+    let write = || -> std::io::Result<()> {
+        let folder = path.parent().unwrap_or(Path::new("."));
+        fs::create_dir_all(folder)?;
+        let file = tempfile::NamedTempFile::new_in(folder)?;
+        fs::write(file.path(), content)?;
+        file.persist(path)?;
+        Ok(())
+    };
+    write().map_err(|source| Error::Write { path: path.to_owned(), source })
+}

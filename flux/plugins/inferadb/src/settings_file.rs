@@ -1,0 +1,34 @@
+//! Reads `.flux-inferadb.yaml`, the settings of a repository.
+
+use crate::error::{Error, Result};
+use crate::tree::Tree;
+use crate::yaml::{self, Kind, Node};
+
+const FILE: &str = ".flux-inferadb.yaml";
+
+/// Returns the settings, which are empty if there is no file.
+pub(crate) fn read(repository: &Tree) -> Result<Node> {
+    if !repository.has_file(FILE) {
+        return Ok(Node { line: 1, kind: Kind::Null });
+    }
+    let settings = yaml::parse_one(&repository.text(FILE)?).map_err(|source| Error::Yaml { path: FILE.to_owned(), source })?;
+    check_keys(&settings, &["strict", "skip-rules", "schemas"])?;
+    Ok(settings)
+}
+
+/// Fails unless a node is empty, or a mapping with only these keys.
+pub(crate) fn check_keys(node: &Node, keys: &[&str]) -> Result<()> {
+    let known = format!("`{}`", keys.join("`, `"));
+    match &node.kind {
+        Kind::Map(entries) => match entries.iter().find(|entry| !keys.contains(&entry.key.as_str())) {
+            Some(entry) => Err(invalid(entry.line, &format!("unknown setting `{}`. Use one of {known}.", entry.key))),
+            None => Ok(()),
+        },
+        Kind::Null => Ok(()),
+        _ => Err(invalid(node.line, &format!("expected a mapping with {known}"))),
+    }
+}
+
+pub(crate) fn invalid(line: usize, why: &str) -> Error {
+    Error::Usage(format!("{FILE}:{line}: {why}"))
+}
