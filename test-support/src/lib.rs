@@ -6,10 +6,12 @@
 #![allow(clippy::missing_panics_doc, clippy::panic, clippy::print_stdout, clippy::unwrap_used, reason = "only for tests")]
 
 pub mod api_server;
+mod cached;
 pub mod machinery;
 pub mod oracle;
 mod paths;
 pub mod random;
 pub mod regions;
 
+pub use cached::cached;
 pub use paths::{built, charts, program, repository, schemas, tool};

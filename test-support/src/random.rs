@@ -35,6 +35,16 @@ impl Random {
         items.choose(&mut self.0).unwrap()
     }
 
+    /// Returns a copy of one of the items.
+    pub fn choose<T: Clone>(&mut self, items: &[T]) -> T {
+        self.pick(items).clone()
+    }
+
+    /// Returns `true` in one of `calls` calls.
+    pub fn one_in(&mut self, calls: u32) -> bool {
+        self.0.random_ratio(1, calls)
+    }
+
     /// Puts the items in a random order.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         items.shuffle(&mut self.0);

@@ -18,6 +18,10 @@ pub fn remove_added(root: &Path) {
         for environment in names(&root.join("terraform/environments")) {
             let folder = root.join("terraform/environments").join(environment);
             let _ = fs::remove_file(folder.join(format!("{region}.tfvars")));
+            let values = fs::read_to_string(folder.join("terraform.tfvars")).unwrap();
+            let is_entry = |line: &&str| line.split_whitespace().take(3).eq([region.as_str(), "=", "{"]);
+            let values: String = values.split_inclusive('\n').filter(|line| !is_entry(line)).collect();
+            fs::write(folder.join("terraform.tfvars"), values).unwrap();
             let text = fs::read_to_string(folder.join("regions.tf")).unwrap();
             let module = format!("module \"{region}\" {{\n  source = \"../../regions/{region}/aws\"\n}}\n\n");
             let text = text.replace(&module, "").replace(&format!(", module.{region}.region"), "");

@@ -120,23 +120,23 @@ async fn refuses_region_values_that_contradict_each_other() {
 }
 
 #[test]
-fn documentation_lists_all_cidr_blocks() {
-    let rows = table(&read("docs/adding-regions.md"), &["network", "pods", "services", "region", "environment"]);
+fn cidr_blocks_of_all_regions_do_not_overlap() {
+    // Several files of an environment can contain the same region.
+    let mut used = std::collections::BTreeSet::new();
     for environment in directories("terraform/environments") {
         for file in files(&format!("terraform/environments/{environment}")).iter().filter(|file| file.ends_with(".tfvars")) {
-            let values = read(&format!("terraform/environments/{environment}/{file}"));
-            for (column, attribute) in ["cidr_block", "pod_cidr", "service_cidr"].into_iter().enumerate() {
-                for rest in values.split(&format!("{attribute} = \"")).skip(1) {
-                    let block = rest.split('"').next().unwrap();
-                    assert!(
-                        rows.iter().any(|row| row[column] == block),
-                        "{environment}/{file} uses {block}, which is not listed"
-                    );
+            for line in read(&format!("terraform/environments/{environment}/{file}")).lines() {
+                for attribute in ["cidr_block", "pod_cidr", "service_cidr"] {
+                    let Some((_, rest)) = line.split_once(&format!("{attribute} = \"")) else { continue };
+                    let block: Ipv4Net = rest.split('"').next().unwrap().parse().unwrap();
+                    let region = line.split_whitespace().next().unwrap();
+                    used.insert((format!("{environment} {region} {attribute}"), block));
                 }
             }
         }
     }
-    let blocks: Vec<Ipv4Net> = rows.iter().flat_map(|row| row[..3].iter().map(|block| block.parse().unwrap())).collect();
+    let blocks: Vec<Ipv4Net> = used.into_iter().map(|(_, block)| block).collect();
+    assert!(blocks.len() >= 9, "{blocks:?}");
     for (index, block) in blocks.iter().enumerate() {
         for other in &blocks[index + 1..] {
             assert!(!block.contains(other) && !other.contains(block), "{block} and {other} overlap");

@@ -71,7 +71,6 @@ fn documentation_covers_all_required_aspects() {
     let expressions: Vec<String> =
         table(&page, &["expression"]).iter().map(|row| without_backticks(&row[0]).to_owned()).collect();
     for expression in [
-        "join(\" \", keys(var.regions))",
         "var.control_plane.count",
         "var.worker_pools.general.count",
         "var.worker_pools.database.count",

@@ -1,4 +1,4 @@
-// Builds the test of `make flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`: some Go proxies lack a
+// Builds the test of `cargo xtask test --suite flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`: some Go proxies lack a
 // module that only the tests of source-controller use.
 module inferadb.com/acceptance-tests/tools/flux-live
 

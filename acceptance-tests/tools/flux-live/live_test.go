@@ -30,7 +30,7 @@ var (
 
 func TestClusters(t *testing.T) {
 	if *clusters == "" {
-		t.Fatal("run this test with `make flux-live`")
+		t.Fatal("run this test with `cargo xtask test --suite flux-live`")
 	}
 	klog.SetLogger(klog.Logger{}) // watches complain when the API server stops
 	for name := range strings.FieldsSeq(*clusters) {

@@ -1,7 +1,6 @@
 package kyverno
 
 import (
-	"os"
 	"testing"
 	"time"
 
@@ -25,8 +24,8 @@ func TestAPIServerWithoutKyverno(t *testing.T) {
 	t.Parallel()
 	log.SetLogger(logr.Discard())
 	server := envtest.Environment{ControlPlaneStartTimeout: 5 * time.Minute, ControlPlaneStopTimeout: time.Minute}
-	server.ControlPlane.GetAPIServer().Path = os.Getenv("KUBE_APISERVER_CLI")
-	server.ControlPlane.Etcd = &envtest.Etcd{Path: os.Getenv("ETCD_CLI")}
+	server.ControlPlane.GetAPIServer().Path = program("kube-apiserver")
+	server.ControlPlane.Etcd = &envtest.Etcd{Path: program("etcd")}
 	config, err := server.Start()
 	require.NoError(t, err)
 	t.Cleanup(func() { server.Stop() })

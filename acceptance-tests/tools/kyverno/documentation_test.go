@@ -1,7 +1,6 @@
 package kyverno
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -80,7 +79,7 @@ func TestDocumentedSwitchRefusesUnsignedImages(t *testing.T) {
 	write(t, filepath.Join(directory, "kustomization.yaml"), object{Object: map[string]any{
 		"resources": []any{relative}, "components": []any{filepath.Join(relative, line[1])},
 	}})
-	output, err := exec.Command(os.Getenv("KUSTOMIZE_CLI"), "build", directory).Output()
+	output, err := exec.Command(program("kustomize"), "build", directory).Output()
 	require.NoError(t, err)
 	policy := named(t, parse(t, string(output)), "image-signatures")
 	assert.Equal(t, []string{"Deny", "Fail"}, []string{action(*policy), text(policy.Object, "spec", "failurePolicy")})

@@ -1,4 +1,4 @@
-// Builds Kyverno's CLI and tests the admission policies, for `make flux-policies`.
+// Builds Kyverno's CLI and tests the admission policies, for `cargo xtask test --suite flux-policies`.
 module inferadb.com/acceptance-tests/tools/kyverno
 
 go 1.26.6

@@ -40,7 +40,7 @@ const tufHost = "tuf-repo-cdn.sigstore.dev"
 
 func startServices(t *testing.T) *services {
 	if runtime.GOOS == "darwin" {
-		t.Skip("skipped: signatures: Go ignores SSL_CERT_FILE on macOS")
+		t.Fatal("this test needs Linux: Go ignores SSL_CERT_FILE on macOS")
 	}
 	s := &services{sigstore: newSigstore()}
 	files := tufRepository(t, s.sigstore.trustedRoot(t))

@@ -1,4 +1,4 @@
-// Tests of the admission policies, as Flux builds them for each cluster. Run them with `make flux-policies`.
+// Tests of the admission policies, as Flux builds them for each cluster. Run them with `cargo xtask test --suite flux-policies`.
 //
 // This file builds the clusters and runs Kyverno's CLI. The fixtures are in testdata.
 package kyverno
@@ -22,6 +22,19 @@ import (
 
 const repository = "../../.."
 
+// tool returns the absolute path of something in .build, and panics if it is missing.
+func tool(name, path string) string {
+	path = must(filepath.Abs(filepath.Join(repository, ".build", path)))
+	if _, err := os.Stat(path); err != nil {
+		panic(fmt.Sprintf("%s is missing. Run `cargo xtask tools %s`.", path, name))
+	}
+	return path
+}
+
+func program(name string) string {
+	return tool(name, filepath.Join("bin", name))
+}
+
 type object = unstructured.Unstructured
 
 type cluster struct {
@@ -38,10 +51,18 @@ type release struct {
 }
 
 var build = sync.OnceValues(func() ([]cluster, error) {
-	command := exec.Command(os.Getenv("FLUX_INFERADB_CLI"), "build", "--output", "json", "--vars", "flux/bootstrap.yaml",
-		"--kustomize", os.Getenv("KUSTOMIZE_CLI"), "--helm", os.Getenv("HELM_CLI"),
-		"--chart-location", filepath.Join(os.Getenv("CHARTS_DIR"), "{{.Chart}}-{{.Version}}"))
+	plugin := os.Getenv("FLUX_INFERADB_CLI")
+	if plugin == "" {
+		return nil, fmt.Errorf("FLUX_INFERADB_CLI must be the path of flux-inferadb")
+	}
+	// Charts that the user has downloaded would change which releases are rendered.
+	noSchemas := must(os.MkdirTemp("", "schemas"))
+	defer os.Remove(noSchemas)
+	command := exec.Command(plugin, "build", "--output", "json", "--vars", "flux/bootstrap.yaml",
+		"--kustomize", program("kustomize"), "--helm", program("helm"),
+		"--chart-location", filepath.Join(tool("charts", "charts"), "{{.Chart}}-{{.Version}}"))
 	command.Dir = repository
+	command.Env = append(os.Environ(), "INFERADB_SCHEMA_DIR="+noSchemas)
 	var messages bytes.Buffer
 	command.Stderr = &messages
 	output, err := command.Output()
@@ -143,7 +164,7 @@ func write(t *testing.T, path string, objects ...object) {
 
 // kyverno runs the CLI in a directory, which is also its home, and returns what it printed on both streams.
 func kyverno(directory string, variables []string, arguments ...string) (stdout, stderr string, err error) {
-	command := exec.Command(os.Getenv("KYVERNO_CLI"), arguments...)
+	command := exec.Command(program("kyverno"), arguments...)
 	command.Dir = directory
 	command.Env = append(variables, "HOME="+directory)
 	var messages bytes.Buffer

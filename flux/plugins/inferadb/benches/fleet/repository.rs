@@ -41,7 +41,7 @@ impl Repository {
         let mut files: Vec<(String, String)> = Vec::new();
         for cluster in self.clusters() {
             let folder = format!("flux/clusters/{cluster}");
-            let rendered = Command::new(tool("KUSTOMIZE_CLI")).arg("build").arg(self.folder.path().join(&folder)).output();
+            let rendered = Command::new(tool("kustomize")).arg("build").arg(self.folder.path().join(&folder)).output();
             files.push((format!("{folder}/all.yaml"), String::from_utf8(rendered.unwrap().stdout).unwrap()));
             files.push((format!("{folder}/kustomization.yaml"), "resources:\n  - all.yaml\n".to_owned()));
         }
@@ -119,7 +119,7 @@ impl Repository {
         command
             .args(["build", "--releases", "never"])
             .current_dir(self.folder.path())
-            .env("KUSTOMIZE", tool("KUSTOMIZE_CLI"))
+            .env("KUSTOMIZE", tool("kustomize"))
             .env("FLUX_INFERADB_CACHE", cache);
         if self.folder.path().join("flux/bootstrap.yaml").exists() {
             command.args(["--vars", "flux/bootstrap.yaml"]);
@@ -130,13 +130,13 @@ impl Repository {
     /// Returns the CPU time of `kubectl kustomize` for a folder.
     pub(crate) fn kubectl(&self, root: &str) -> Duration {
         let arguments = ["kustomize", "--load-restrictor", "LoadRestrictionsNone", root];
-        cpu_time(timed(tool("KUBECTL_CLI")).args(arguments).current_dir(self.folder.path()))
+        cpu_time(timed(tool("kubectl")).args(arguments).current_dir(self.folder.path()))
     }
 
     /// Returns the CPU time of flate for all clusters.
     pub(crate) fn flate(&self, cache: &Path) -> Duration {
         let build = |cluster: String| {
-            let mut command = timed(tool("FLATE_CLI"));
+            let mut command = timed(tool("flate"));
             command.args(["build", "ks", "--no-progress", "--log-level", "error", "--cache-dir"]).arg(cache);
             cpu_time(command.arg("--path").arg(format!("flux/clusters/{cluster}")).current_dir(self.folder.path()))
         };
@@ -144,9 +144,11 @@ impl Repository {
     }
 }
 
-fn tool(variable: &str) -> PathBuf {
-    let path = std::env::var_os(variable).map(PathBuf::from).filter(|path| path.is_file());
-    path.unwrap_or_else(|| panic!("{variable} names no program: run `make bench`, which builds it"))
+/// Returns a program that `make bench` builds, with Go's usual optimizations.
+fn tool(name: &str) -> PathBuf {
+    let path = test_support::repository().join(".build/bench/bin").join(name);
+    assert!(path.is_file(), "{} is missing. Run `make bench`.", path.display());
+    path
 }
 
 /// Returns a command whose last line on standard error is the CPU time of a program and its children.

@@ -46,11 +46,15 @@ impl RuleSelection {
 
     fn add_settings(&mut self, settings: &Node) -> Result<()> {
         if let Some(entry) = settings.entry("strict") {
-            let Kind::Bool(value) = entry.value.kind else { return Err(invalid(entry.line, "`strict` must be `true` or `false`")) };
+            let Kind::Bool(value) = entry.value.kind else {
+                return Err(invalid(entry.line, "`strict` must be `true` or `false`"));
+            };
             self.is_strict |= value;
         }
         if let Some(entry) = settings.entry("skip-rules") {
-            let Kind::List(rules) = &entry.value.kind else { return Err(invalid(entry.line, "`skip-rules` must be a list of rules")) };
+            let Kind::List(rules) = &entry.value.kind else {
+                return Err(invalid(entry.line, "`skip-rules` must be a list of rules"));
+            };
             for rule in rules {
                 self.skip(rule.text().unwrap_or_default()).map_err(|why| invalid(rule.line, &why))?;
             }

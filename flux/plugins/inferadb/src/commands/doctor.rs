@@ -158,7 +158,8 @@ fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
 
 fn check_schemas(args: &RenderArgs, repository: &Path) -> Check {
     let fix = "flux inferadb schemas";
-    let has_schemas = |folder: &SchemaFolder| folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default();
+    let has_schemas =
+        |folder: &SchemaFolder| folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default();
     let Some(folder) = SchemaFolder::of_user().filter(has_schemas) else {
         return warn("there are no schemas, so `validate` does not check fields of objects, and fails with `--strict`", fix);
     };

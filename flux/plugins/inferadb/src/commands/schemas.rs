@@ -74,7 +74,9 @@ fn report_gaps(clusters: &[Cluster]) -> bool {
     for cluster in clusters {
         failures.extend(cluster.kustomizations.iter().filter(|one| !one.is_skipped()).filter_map(Applier::failure));
         for release in cluster.kustomizations.iter().flat_map(Applier::objects).filter(|object| object.is_helm_release()) {
-            unpinned.extend(chart_pin(cluster, release).err().map(|why| format!("no chart is downloaded for {}: {why}", release.id())));
+            unpinned.extend(
+                chart_pin(cluster, release).err().map(|why| format!("no chart is downloaded for {}: {why}", release.id())),
+            );
         }
     }
     unpinned.iter().for_each(|warning| print_warning(warning));

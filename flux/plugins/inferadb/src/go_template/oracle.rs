@@ -212,6 +212,7 @@ fn generated() -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs flux-oracle"]
 fn renders_templates_like_go() {
     let templates: Vec<String> = TEMPLATES.iter().map(|template| (*template).to_owned()).chain(generated()).collect();
     let requests: Vec<Json> = templates.iter().map(|template| json!({"template": template, "inputs": inputs()})).collect();

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use test_support::random::{Random, seed};
 
 use super::values::{ComposedValues, SecretValues, compose_values};
 use crate::field_path::PathSegment;
@@ -87,19 +88,16 @@ const SINGLES: [&str; 40] = [
 ];
 const TEXTS: [&str; 8] = ["", "null", "[1]", "just text", "a: [", "a: 1\na: 2\n", "a: 0x1F\nb: 1_000\n1: yes\n", "# nothing\n"];
 
-/// A deterministic random number generator.
-struct Random(u64);
+/// Generates the inputs of a release.
+struct Generator(Random);
 
-impl Random {
+impl Generator {
     fn below(&mut self, end: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        usize::try_from(self.0 >> 33).unwrap() % end
+        self.0.below(end)
     }
 
     fn choose<'a>(&mut self, of: &[&'a str]) -> &'a str {
-        of[self.below(of.len())]
+        self.0.choose(of)
     }
 
     fn value(&mut self, depth: usize) -> Value {
@@ -187,9 +185,10 @@ fn integers(composed: &ComposedValues) -> Vec<String> {
 
 /// Set `SEED` to generate other releases.
 #[test]
+#[ignore = "needs flux-oracle"]
 fn composes_values_like_flux() {
-    let seed = std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap());
-    let mut random = Random(0x9E37_79B9_7F4A_7C15 ^ seed);
+    let seed = seed(1);
+    let mut random = Generator(Random::new(seed));
     let cases: Vec<(Value, Vec<Value>)> = (0..CASES)
         .map(|_| {
             let references: Vec<Value> = (0..random.below(5)).map(|_| random.reference()).collect();

@@ -24,7 +24,8 @@ impl Crds {
 
     /// Adds the definitions among YAML documents, and returns their number. Errors name `path`.
     pub(crate) fn add_manifests(&mut self, path: &str, text: &[u8]) -> Result<usize> {
-        let documents = yaml::parse(&String::from_utf8_lossy(text)).map_err(|source| Error::Yaml { path: path.to_owned(), source })?;
+        let documents =
+            yaml::parse(&String::from_utf8_lossy(text)).map_err(|source| Error::Yaml { path: path.to_owned(), source })?;
         documents.iter().map(|document| self.add(&document.to_json()).map(usize::from)).sum()
     }
 
@@ -43,7 +44,8 @@ impl Crds {
         if let Some(annotations) = object["metadata"].get("annotations").filter(|annotations| annotations.is_object()) {
             metadata["annotations"] = annotations.clone();
         }
-        let definition = serde_json::json!({"apiVersion": object["apiVersion"], "kind": KIND, "metadata": metadata, "spec": spec});
+        let definition =
+            serde_json::json!({"apiVersion": object["apiVersion"], "kind": KIND, "metadata": metadata, "spec": spec});
         self.0.insert(path, yaml::emit(&definition).into_bytes());
         Ok(true)
     }

@@ -165,8 +165,12 @@ mod tests {
 
     #[test]
     fn reads_the_challenges_of_registries() {
-        let docker = r#"Bearer realm="https://auth.docker.io/token",service="registry.docker.io",scope="repository:a/b:pull,push""#;
-        assert_eq!(token_url(docker).unwrap(), "https://auth.docker.io/token?service=registry.docker.io&scope=repository:a/b:pull,push");
+        let docker =
+            r#"Bearer realm="https://auth.docker.io/token",service="registry.docker.io",scope="repository:a/b:pull,push""#;
+        assert_eq!(
+            token_url(docker).unwrap(),
+            "https://auth.docker.io/token?service=registry.docker.io&scope=repository:a/b:pull,push"
+        );
         assert_eq!(token_url(r#"Basic realm="https://example.com""#), None);
     }
 

@@ -26,7 +26,8 @@ pub(crate) fn json_schemas(url: &str, document: &[u8]) -> Result<Files> {
         let path = relative_path(if group.is_empty() { "core" } else { group }, &file);
         let mut converter = Converter { definitions, parents: vec![name], nodes: 0 };
         let schema = converter.convert(definition, true);
-        let path = path.filter(|_| converter.nodes < MAX_NODES).ok_or_else(|| failed(url, &format!("invalid definition `{name}`")))?;
+        let path =
+            path.filter(|_| converter.nodes < MAX_NODES).ok_or_else(|| failed(url, &format!("invalid definition `{name}`")))?;
         files.insert(path, schema.to_string().into_bytes());
     }
     if files.is_empty() {

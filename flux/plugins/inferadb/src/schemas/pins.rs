@@ -57,7 +57,9 @@ pub(crate) fn pins_of(cluster: &Cluster, settings: &Settings) -> BTreeSet<Pin> {
     let url = format!("https://raw.githubusercontent.com/kubernetes/kubernetes/v{version}.0/api/openapi-spec/swagger.json");
     let mut pins = BTreeSet::from([Pin { origin: Origin::OpenApi(url), name: "kubernetes".to_owned(), version }]);
     pins.extend(flux_pin(cluster));
-    pins.extend(objects(cluster).filter(|object| object.is_helm_release()).filter_map(|release| chart_pin(cluster, release).ok()));
+    pins.extend(
+        objects(cluster).filter(|object| object.is_helm_release()).filter_map(|release| chart_pin(cluster, release).ok()),
+    );
     for source in &settings.crds {
         let (name, version) = match &source.version_from {
             Some(id) => match version_of(cluster, id) {
@@ -101,7 +103,8 @@ pub(crate) fn chart_pin(cluster: &Cluster, release: &Object) -> Result<Pin, Stri
 
 /// Returns the release of Flux, unless the cluster applies Flux's definitions itself, as after `flux bootstrap`.
 fn flux_pin(cluster: &Cluster) -> Option<Pin> {
-    let is_own = |object: &Object| object.kind() == "CustomResourceDefinition" && object.0["spec"]["group"] == FLUX_KUSTOMIZE_GROUP;
+    let is_own =
+        |object: &Object| object.kind() == "CustomResourceDefinition" && object.0["spec"]["group"] == FLUX_KUSTOMIZE_GROUP;
     if objects(cluster).any(is_own) {
         return None;
     }

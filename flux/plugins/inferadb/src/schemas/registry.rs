@@ -58,7 +58,8 @@ fn from_oci(client: &Client, repository: &str, version: &str, digest: Option<&st
     if let Some(digest) = digest {
         manifest = verified(&url, manifest, digest)?;
     }
-    let manifest: Value = serde_json::from_slice(&manifest).map_err(|error| failed(&url, &format!("invalid manifest: {error}")))?;
+    let manifest: Value =
+        serde_json::from_slice(&manifest).map_err(|error| failed(&url, &format!("invalid manifest: {error}")))?;
     let layers = manifest["layers"].as_array().map_or(&[][..], Vec::as_slice);
     let layer = layers.iter().find(|layer| layer["mediaType"] == CHART_TYPE).or(layers.first());
     let digest = layer.and_then(|layer| layer["digest"].as_str()).ok_or_else(|| failed(&url, "the manifest has no layers"))?;

@@ -43,14 +43,18 @@ impl Settings {
                 };
             }
             match section.at(&["crds"]) {
-                Some(Node { kind: Kind::List(items), .. }) => settings.crds = items.iter().map(crd_source).collect::<Result<_>>()?,
+                Some(Node { kind: Kind::List(items), .. }) => {
+                    settings.crds = items.iter().map(crd_source).collect::<Result<_>>()?
+                }
                 Some(other) => return Err(invalid(other.line, "`crds` must be a list")),
                 None => {}
             }
         }
         if let Some(version) = kube_version {
             if !is_version(version) {
-                return Err(Error::Usage(format!("invalid `--kube-version {version}`: use the format MAJOR.MINOR or MAJOR.MINOR.PATCH")));
+                return Err(Error::Usage(format!(
+                    "invalid `--kube-version {version}`: use the format MAJOR.MINOR or MAJOR.MINOR.PATCH"
+                )));
             }
             settings.kubernetes = BTreeMap::from([(DEFAULT.to_owned(), version.to_owned())]);
         }
@@ -77,7 +81,9 @@ fn crd_source(node: &Node) -> Result<CrdSource> {
     });
     let version_from = version_from.transpose()?;
     let url = |item: &Node| match item.text() {
-        Some(url) if url.contains(VERSION) && version_from.is_none() => Err(invalid(item.line, "`{version}` requires `version-from`")),
+        Some(url) if url.contains(VERSION) && version_from.is_none() => {
+            Err(invalid(item.line, "`{version}` requires `version-from`"))
+        }
         Some(url) if url.starts_with("https://") => Ok(url.to_owned()),
         _ => Err(invalid(item.line, "expected a URL that starts with `https://`")),
     };

@@ -16,8 +16,8 @@ use super::{Checker, Subject, Violation, subjects, versions};
 use crate::crd::{self, Definition, Definitions, Version};
 use crate::field_path::{PathSegment, parse_path};
 use crate::object::Object;
-pub(super) use files::parse_schema;
 pub(crate) use files::JsonSchemas;
+pub(super) use files::parse_schema;
 use messages::field_name;
 pub(super) use messages::parse_pointer;
 

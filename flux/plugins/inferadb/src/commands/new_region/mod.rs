@@ -1,13 +1,12 @@
 //! `new-region`: adds a region to an environment, and prints the steps that remain.
 //!
 //! Each module below creates one part of the region: `region` the Terraform module, `environment` its values, `cluster` the
-//! cluster's folder, and `docs` its entries in the documentation. `changes` writes them all at once.
+//! cluster's folder. `changes` writes them all at once.
 
 mod changes;
 mod cidr_blocks;
 mod cluster;
 mod cluster_settings;
-mod docs;
 mod environment;
 mod environments;
 mod error;
@@ -48,7 +47,6 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
     region.add_files(&mut changes);
     environment.add_region(&region, &cidr_blocks, &mut changes)?;
     cluster::add_folder(&tree, template, &cluster_folder, &settings, &mut changes)?;
-    docs::update(&tree, template, &environment, &region, &cidr_blocks, &settings, &mut changes)?;
     if args.dry_run {
         print(&changes.to_patch());
         print_note("dry run: nothing was written");

@@ -67,8 +67,8 @@ fn steps(environment: &Environment, region: &Region, cluster_folder: &str) -> Ve
     );
     add(
         format!(
-            "To keep {name} permanently, copy `regions` from {name}.tfvars to terraform.tfvars, add {name} to the row `regions` in \
-             docs/environment-parity.md, and delete {name}.tfvars. From then on, apply without `-var-file`."
+            "To keep {name} permanently, copy `regions` from {name}.tfvars to terraform.tfvars, and delete {name}.tfvars. \
+             From then on, apply without `-var-file`."
         ),
         Vec::new(),
     );

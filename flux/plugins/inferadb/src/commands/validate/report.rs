@@ -63,7 +63,11 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>) -> String 
         let _ = write!(out, "; {} not supported: {}", plural(rules, "CRD rule"), keys(&report.unsupported_crd_rules));
     }
     if !report.unavailable_charts.is_empty() {
-        let _ = write!(out, "; charts not available: {}; add them with `flux inferadb schemas` or `--chart-location`", keys(&report.unavailable_charts));
+        let _ = write!(
+            out,
+            "; charts not available: {}; add them with `flux inferadb schemas` or `--chart-location`",
+            keys(&report.unavailable_charts)
+        );
     }
     if !report.incomplete_clusters.is_empty() {
         let _ = write!(out, "; references not checked in {} (not fully rendered)", report.incomplete_clusters.join(", "));

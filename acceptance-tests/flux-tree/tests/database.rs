@@ -1,0 +1,194 @@
+//! Rules for FoundationDB's objects that no schema checks.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value as Json, json};
+
+use crate::tree::{BuiltObject, built_objects, clusters, files, yaml};
+
+fn setting(cluster: &str, name: &str) -> String {
+    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name].as_str().unwrap().to_owned()
+}
+
+fn is_on_aws(cluster: &str) -> bool {
+    !setting(cluster, "ACCOUNT_ID").is_empty()
+}
+
+fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a Json> {
+    objects.iter().filter(|built| built.cluster == cluster && built.kind() == kind).map(|built| &built.object).collect()
+}
+
+fn items(list: &Json) -> impl Iterator<Item = &Json> {
+    list.as_array().into_iter().flatten()
+}
+
+fn named<'a>(list: &'a Json, name: &str) -> Option<&'a Json> {
+    items(list).find(|item| item["name"] == name)
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn a_drain_takes_one_process_of_each_class() {
+    let objects = built_objects();
+    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
+        let nodes: u64 = setting(cluster, "FDB_NODES").parse().unwrap();
+        let database = of_kind(objects, cluster, "FoundationDBCluster")[0];
+        let budgets = of_kind(objects, cluster, "PodDisruptionBudget");
+        for (class, count) in database["spec"]["processCounts"].as_object().unwrap() {
+            assert_eq!(*count, nodes, "{cluster}: {class}");
+            let labels = json!({"foundationdb.org/fdb-cluster-name": database["metadata"]["name"], "foundationdb.org/fdb-process-class": class});
+            let budget = budgets.iter().find(|budget| budget["spec"]["selector"]["matchLabels"] == labels).unwrap();
+            assert_eq!(budget["spec"]["minAvailable"], nodes - 1, "{cluster}: {class}");
+        }
+    }
+}
+
+/// Nine coordinators need nine nodes with a stateful process, and a node only has room for one more pod.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn processes_stay_on_their_nodes() {
+    let objects = built_objects();
+    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
+        let spec = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"];
+        assert_eq!(spec["automationOptions"]["podUpdateStrategy"], "Delete", "{cluster}");
+        assert_eq!(spec["automationOptions"]["maxConcurrentReplacements"], 1, "{cluster}");
+        let spread = &spec["processes"]["general"]["podTemplate"]["spec"]["topologySpreadConstraints"];
+        let hosts = items(spread).find(|one| one["topologyKey"] == "kubernetes.io/hostname").unwrap();
+        assert_eq!(hosts["minDomains"], spec["processCounts"]["storage"], "{cluster}");
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn three_data_halls_come_from_the_zones_of_the_nodes() {
+    let objects = built_objects();
+    for cluster in clusters() {
+        let spec = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"];
+        let general = &spec["processes"]["general"];
+        let pod = &general["podTemplate"]["spec"];
+        let parts = [
+            items(&general["customParameters"])
+                .any(|value| value == "locality_data_hall=$NODE_LABEL_TOPOLOGY_KUBERNETES_IO_ZONE"),
+            named(&pod["containers"][0]["env"], "ENABLE_NODE_WATCH").is_some(),
+            of_kind(objects, cluster, "ClusterRoleBinding")
+                .iter()
+                .any(|binding| binding["subjects"][0]["name"] == pod["serviceAccountName"]),
+        ];
+        assert_eq!(parts, [spec["databaseConfiguration"]["redundancy_mode"] == "three_data_hall"; 3], "{cluster}");
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn servers_accept_exactly_the_issued_certificates() {
+    let objects = built_objects();
+    let issued = objects
+        .iter()
+        .filter(|built| built.kind() == "Certificate" && built.object["spec"]["issuerRef"]["name"] == "foundationdb");
+    let issued: BTreeSet<_> =
+        issued.map(|built| format!("S.CN={}", built.object["spec"]["commonName"].as_str().unwrap())).collect();
+    for cluster in clusters() {
+        let server = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"]["mainContainer"];
+        assert_eq!(server["enableTls"], true, "{cluster}");
+        let accepted: BTreeSet<_> = server["peerVerificationRules"].as_str().unwrap().split('|').map(str::to_owned).collect();
+        assert_eq!(accepted, issued, "{cluster}");
+    }
+}
+
+/// The operator builds the agents' URL from parts. Jobs and people use the setting.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn agents_write_to_the_url_that_jobs_read() {
+    let objects = built_objects();
+    for cluster in clusters() {
+        let url = of_kind(objects, cluster, "FoundationDBBackup").first().map(|backup| {
+            let store = &backup["spec"]["blobStoreConfiguration"];
+            let [account, name, bucket] = ["accountName", "backupName", "bucket"].map(|key| store[key].as_str().unwrap());
+            let parameters: Vec<_> = items(&store["urlParameters"]).filter_map(Json::as_str).collect();
+            format!("blobstore://{account}/{name}?bucket={bucket}&{}", parameters.join("&"))
+        });
+        assert_eq!(url.unwrap_or_default(), setting(cluster, "FDB_BACKUP_URL"), "{cluster}");
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn standbys_copy_from_the_only_active_region() {
+    let objects = built_objects();
+    let is_active = |cluster: &str| setting(cluster, "DATABASE_ROLE") == "active";
+    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
+        let environment = setting(cluster, "ENVIRONMENT");
+        let active: Vec<_> =
+            clusters().filter(|other| setting(other, "ENVIRONMENT") == environment && is_active(other)).collect();
+        assert_eq!(active.len(), 1, "{environment}");
+        let dns = setting(cluster, "ACTIVE_REGION_DNS");
+        let (pods, services) = (setting(active[0], "POD_CIDR"), format!("{}.0/16", dns.strip_suffix(".10").unwrap()));
+        let mut values = std::fs::read_dir(test_support::repository().join("terraform/environments").join(&environment)).unwrap();
+        let is_region = |line: &str| line.contains(&format!("\"{pods}\"")) && line.contains(&format!("\"{services}\""));
+        let is_configured = values.any(|entry| {
+            let path = entry.unwrap().path();
+            path.extension().is_some_and(|end| end == "tfvars") && std::fs::read_to_string(path).unwrap().lines().any(is_region)
+        });
+        assert!(is_configured, "{cluster}: {dns} is not the DNS Service of {}", active[0]);
+        let routes = &of_kind(objects, active[0], "Connector")[0]["spec"]["subnetRouter"]["advertiseRoutes"];
+        assert_eq!(*routes, json!([pods, format!("{dns}/32")]));
+
+        let has_agents = of_kind(objects, cluster, "Deployment").iter().any(|one| one["metadata"]["name"] == "dr-agent");
+        assert_eq!(has_agents, !is_active(cluster), "{cluster}");
+        assert_eq!(of_kind(objects, cluster, "Connector").is_empty(), has_agents, "{cluster}");
+    }
+}
+
+/// A client without the gate serves old data after a failover. One without the servers' library cannot connect.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn clients_have_the_gate_and_the_library_of_the_servers() {
+    let objects = built_objects();
+    for cluster in clusters().filter(|cluster| setting(cluster, "DATABASE_ROLE") == "active") {
+        let version = of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"]["version"].as_str().unwrap();
+        let minor = version.rsplit_once('.').unwrap().0;
+        let mut clients = of_kind(objects, cluster, "Deployment");
+        clients.retain(|one| one["metadata"]["labels"]["inferadb.com/storage"] == "required");
+        assert!(!clients.is_empty(), "{cluster}");
+        for client in clients {
+            let pod = &client["spec"]["template"]["spec"];
+            assert!(items(&pod["initContainers"]).any(|one| items(&one["args"]).any(|argument| argument == minor)), "{cluster}");
+            assert!(named(&pod["initContainers"], "region-gate").unwrap()["readinessProbe"].is_object(), "{cluster}");
+            let component = client["metadata"]["labels"]["app.kubernetes.io/component"].as_str().unwrap().to_uppercase();
+            let storage = named(&pod["containers"][0]["env"], &format!("INFERADB__{component}__STORAGE"));
+            assert_eq!(storage.unwrap()["value"], "foundationdb", "{cluster}");
+        }
+        let header = json!([{"name": "inferadb-region", "value": setting(cluster, "REGION")}]);
+        let routes = of_kind(objects, cluster, "HTTPRoute");
+        let health = &routes.iter().find(|route| route["metadata"]["name"] == "health-check").unwrap()["spec"]["rules"][0];
+        assert!(items(&health["filters"]).any(|filter| filter["responseHeaderModifier"]["set"] == header), "{cluster}");
+    }
+}
+
+/// During an upgrade, `versions.yaml` names the next version as `upgrade`.
+#[test]
+fn manifests_use_the_listed_versions() {
+    let versions = yaml("versions.yaml");
+    let allowed = ["preferred", "upgrade"].map(|key| versions["foundationdb"][key].as_str());
+    let mut count = 0;
+    for directory in ["flux/components", "flux/database", "flux/infrastructure"] {
+        for (name, text) in files(directory) {
+            let tags = text.lines().filter_map(|line| line.split_once("image: docker.io/foundationdb/fdb-kubernetes-monitor:"));
+            for (_, tag) in tags {
+                count += 1;
+                assert!(allowed.contains(&Some(tag)), "{directory}/{name}: {tag}");
+            }
+        }
+    }
+    assert!(count > 0);
+    for file in ["base/cluster.yaml", "aws/backup.yaml"] {
+        assert!(allowed.contains(&yaml(&format!("flux/database/{file}"))["spec"]["version"].as_str()), "{file}");
+    }
+    let release = yaml("flux/infrastructure/base/configs/foundationdb-operator/helmrelease.yaml");
+    let (values, operator) = (&release["spec"]["values"], versions["fdb_operator"]["preferred"].as_str().unwrap());
+    assert_eq!(values["image"]["tag"], operator);
+    let binaries: Vec<_> =
+        values["initContainers"].as_object().unwrap().values().map(|one| one["image"]["tag"].as_str()).collect();
+    assert!(allowed.iter().flatten().all(|version| binaries.contains(&Some(*version))), "{binaries:?}");
+    assert_eq!(files("flux/infrastructure/base/sources")["fdb-operator.yaml"].matches(&format!("tag: {operator}\n")).count(), 2);
+}

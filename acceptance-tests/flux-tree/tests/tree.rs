@@ -1,0 +1,100 @@
+//! The files under `flux/`, and the objects that kustomize-controller's code builds from them.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use serde_json::Value as Json;
+use test_support::{cached, oracle, program, repository};
+
+/// Clusters that must exist. `flux inferadb new-region` adds others.
+pub(crate) const REQUIRED: [&str; 5] = ["dev-local", "prod-nyc1", "prod-sfo1", "staging-nyc1", "staging-sfo1"];
+
+/// The names of the directories in `flux/clusters`, sorted.
+pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
+    static CLUSTERS: OnceLock<Vec<String>> = OnceLock::new();
+    let clusters = CLUSTERS.get_or_init(|| {
+        let entries = fs::read_dir(repository().join("flux/clusters")).unwrap();
+        let mut names: Vec<String> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        names.sort();
+        names
+    });
+    clusters.iter().map(String::as_str)
+}
+
+/// An object that a Flux Kustomization applies to a cluster.
+pub(crate) struct BuiltObject {
+    pub(crate) cluster: String,
+    pub(crate) kustomization: String,
+    pub(crate) object: Json,
+}
+
+impl BuiltObject {
+    pub(crate) fn kind(&self) -> &str {
+        self.object["kind"].as_str().unwrap()
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.object["metadata"]["name"].as_str().unwrap()
+    }
+
+    pub(crate) fn namespace(&self) -> &str {
+        self.object["metadata"]["namespace"].as_str().unwrap_or_default()
+    }
+}
+
+/// Reads a file of the repository.
+pub(crate) fn read(path: &str) -> String {
+    fs::read_to_string(repository().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
+/// Reads a YAML file with one document.
+pub(crate) fn yaml(path: &str) -> Json {
+    serde_saphyr::from_str(&read(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
+/// Reads all files below a directory. The keys are paths relative to it.
+pub(crate) fn files(directory: &str) -> BTreeMap<String, String> {
+    let root = repository().join(directory);
+    let mut pending = vec![root.clone()];
+    let mut files = BTreeMap::new();
+    while let Some(next) = pending.pop() {
+        for entry in fs::read_dir(&next).unwrap() {
+            let path: PathBuf = entry.unwrap().path();
+            if path.is_dir() {
+                pending.push(path);
+            } else {
+                let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
+                files.insert(name, fs::read_to_string(&path).unwrap_or_default());
+            }
+        }
+    }
+    files
+}
+
+/// Returns the objects of all clusters.
+pub(crate) fn built_objects() -> &'static [BuiltObject] {
+    static OBJECTS: OnceLock<Vec<BuiltObject>> = OnceLock::new();
+    OBJECTS.get_or_init(build)
+}
+
+fn build() -> Vec<BuiltObject> {
+    let entries = fs::read_dir(repository().join("flux")).unwrap().map(|entry| entry.unwrap().path());
+    let mut inputs: Vec<PathBuf> = entries.filter(|path| !path.ends_with("plugins")).collect();
+    inputs.extend([repository().join(".sourceignore"), program("flux-oracle")]);
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("flux-tree");
+    cached(&folder, &inputs, |folder| {
+        let arguments: Vec<&str> = ["walk", "-objects", repository().to_str().unwrap()].into_iter().chain(clusters()).collect();
+        fs::write(folder.join("objects"), oracle::run("flux-oracle", &arguments, "")).unwrap();
+    });
+    let parse = |line: &str| {
+        let mut line: Json = serde_json::from_str(line).unwrap();
+        BuiltObject {
+            cluster: line["cluster"].as_str().unwrap().to_owned(),
+            kustomization: line["kustomization"].as_str().unwrap().to_owned(),
+            object: line["object"].take(),
+        }
+    };
+    fs::read_to_string(folder.join("objects")).unwrap().lines().map(parse).collect()
+}

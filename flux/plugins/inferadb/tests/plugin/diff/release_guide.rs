@@ -1,0 +1,177 @@
+//! Runs the commands of `docs/guides/release.md` in a clone of this repository's tree, and compares the output that it shows.
+//!
+//! git and the plugin are real. Stand-ins replace Flux' image automation and GitHub. For kubectl, the named object must be in the tree.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+use test_support::repository;
+
+use crate::repo::{Repo, kustomization, object};
+
+/// The tags that the guide starts from. Those in the tree change with every release.
+const FIRST_TAGS: [(&str, &str); 2] = [("engine-main", "main-a31e3c3-1768110286"), ("engine-release", "v1.2.3")];
+
+/// Returns each command of the guide with the lines below it.
+fn commands(guide: &str) -> Vec<(&str, Vec<&str>)> {
+    let mut commands: Vec<(&str, Vec<&str>)> = Vec::new();
+    for block in guide.split("```").skip(1).step_by(2) {
+        assert!(block.starts_with("console\n$ "), "this test cannot run the block: {block}");
+        for line in block.lines().skip(1) {
+            match line.strip_prefix("$ ") {
+                Some(command) => commands.push((command, Vec::new())),
+                None => commands.last_mut().unwrap().1.push(line),
+            }
+        }
+    }
+    commands
+}
+
+/// Whether the lines are equal, where `...` stands for any number of lines.
+fn shows(shown: &[&str], printed: &[&str]) -> bool {
+    match shown {
+        [] => printed.is_empty(),
+        ["...", rest @ ..] => (0..=printed.len()).any(|skipped| shows(rest, &printed[skipped..])),
+        [first, rest @ ..] => printed.first() == Some(first) && shows(rest, &printed[1..]),
+    }
+}
+
+#[derive(Debug, PartialEq)]
+enum Step<'a> {
+    Git(&'a [&'a str]),
+    Plugin(&'a [&'a str]),
+    /// Reads an object, given as `KIND/NAME`, from a cluster.
+    Read {
+        namespace: &'a str,
+        object: &'a str,
+    },
+    Merge(&'a str),
+    Propose(&'a str),
+}
+
+fn classify<'a>(words: &'a [&'a str]) -> Option<Step<'a>> {
+    match words {
+        ["git", arguments @ ..] => Some(Step::Git(arguments)),
+        ["flux", "inferadb", arguments @ ..] => Some(Step::Plugin(arguments)),
+        ["kubectl", "-n", namespace, "get" | "describe" | "wait", object, ..] => Some(Step::Read { namespace, object }),
+        ["gh", "pr", "merge", branch, "--squash", "--delete-branch"] => Some(Step::Merge(branch)),
+        ["gh", "pr", "create", "--head", branch, "--fill"] => Some(Step::Propose(branch)),
+        _ => None,
+    }
+}
+
+/// Returns the files below a folder, without the plugin's own.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).filter(|path| !path.ends_with("plugins"));
+    paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+}
+
+/// Sets the tag in each line below a folder that has the marker of an `ImagePolicy`.
+fn set_tag(folder: &Path, policy: &str, tag: &str) {
+    let marker = format!(r#" # {{"$imagepolicy": "flux-system:{policy}:tag"}}"#);
+    for file in files(folder) {
+        let text = fs::read_to_string(&file).unwrap();
+        if let Some(line) = text.lines().find(|line| line.ends_with(&marker)) {
+            let (field, _) = line.split_once(": ").unwrap();
+            fs::write(&file, text.replace(line, &format!("{field}: {tag}{marker}"))).unwrap();
+        }
+    }
+}
+
+/// Does what the `ImageUpdateAutomation` that selects a policy does with a new tag.
+fn automate(origin: &Repo, apps: &Value, policy: &str, tag: &str) {
+    let labels = &object(apps, "ImagePolicy", policy)["metadata"]["labels"];
+    let selects = |object: &&Value| {
+        let selector = object["spec"]["policySelector"]["matchLabels"].as_object();
+        selector.is_some_and(|selector| selector.iter().all(|(key, value)| labels[key] == *value))
+    };
+    let spec = &apps["objects"].as_array().unwrap().iter().find(selects).unwrap()["spec"];
+    origin.git(&["switch", "-q", "-C", spec["git"]["push"]["branch"].as_str().unwrap()]);
+    set_tag(&origin.path().join(spec["update"]["path"].as_str().unwrap()), policy, tag);
+    let title = spec["git"]["commit"]["messageTemplate"].as_str().unwrap().lines().next().unwrap();
+    origin.git(&["commit", "-q", "-a", "-m", title]);
+    origin.git(&["switch", "-q", "main"]);
+}
+
+/// Runs git without the configuration of this machine, and returns its output.
+fn git(repo: &Repo, arguments: &[&str]) -> String {
+    let output = Command::new("git")
+        .args(["-c", "user.name=t", "-c", "user.email=t@example.com"])
+        .args(arguments)
+        .current_dir(repo.path())
+        .env("GIT_CONFIG_GLOBAL", "/dev/null")
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "git {arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn contains(built: &Value, namespace: &str, object: &str) -> bool {
+    let (kind, name) = object.split_once('/').unwrap();
+    let kustomizations = built["clusters"][0]["kustomizations"].as_array().unwrap();
+    kustomizations.iter().filter_map(|one| one["objects"].as_array()).flatten().any(|one| {
+        let metadata = &one["metadata"];
+        one["kind"].as_str().unwrap().eq_ignore_ascii_case(kind) && metadata["name"] == name && metadata["namespace"] == namespace
+    })
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_commands_print_what_the_guide_shows() {
+    let origin = Repo::new(&[]);
+    for file in files(&repository().join("flux")) {
+        origin.write(file.strip_prefix(repository()).unwrap().to_str().unwrap(), &fs::read_to_string(&file).unwrap());
+    }
+    for (policy, tag) in FIRST_TAGS {
+        set_tag(origin.path(), policy, tag);
+    }
+    origin.commit();
+    let clone = Repo::new(&[]);
+    git(&clone, &["clone", "-q", origin.path().to_str().unwrap(), "."]);
+    let staging = clone.build(&["staging-nyc1", "--releases", "never"]);
+
+    let guide = fs::read_to_string(repository().join("docs/guides/release.md")).unwrap();
+    let commands = commands(&guide);
+    assert!(!commands.is_empty());
+    for (command, shown) in commands {
+        let words: Vec<&str> = command.split(' ').collect();
+        let printed = match classify(&words).unwrap_or_else(|| panic!("this test cannot classify `{command}`")) {
+            Step::Git(arguments) => git(&clone, arguments),
+            Step::Plugin(arguments) => {
+                let ran = clone.run(arguments);
+                assert_eq!(ran.code, 0, "{command}: {ran:?}");
+                ran.out
+            }
+            Step::Read { namespace, object } => {
+                assert!(contains(&staging, namespace, object), "{command}: the tree has no such object");
+                if let Some(policy) = object.strip_prefix("imagepolicy/") {
+                    automate(&origin, kustomization(&staging, "staging-nyc1", "apps"), policy, shown[0]);
+                    continue;
+                }
+                String::new()
+            }
+            Step::Merge(branch) => {
+                origin.git(&["merge", "-q", "--squash", branch]);
+                origin.commit();
+                origin.git(&["branch", "-q", "-D", branch]);
+                String::new()
+            }
+            Step::Propose(branch) => {
+                origin.git(&["rev-parse", "--verify", branch]);
+                String::new()
+            }
+        };
+        assert!(shows(&shown, &printed.lines().collect::<Vec<_>>()), "`{command}` printed:\n{printed}");
+    }
+}
+
+#[test]
+fn unknown_commands_and_other_output_fail() {
+    assert_eq!(classify(&["helm", "rollback", "engine"]), None);
+    assert_eq!(classify(&["kubectl", "-n", "inferadb", "delete", "canary/inferadb-engine"]), None);
+    assert!(shows(&["a", "...", "d"], &["a", "b", "c", "d"]));
+    assert!(!shows(&["a", "...", "c"], &["a", "b", "c", "d"]));
+    assert!(!shows(&[], &["a"]));
+}

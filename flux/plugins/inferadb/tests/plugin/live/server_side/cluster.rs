@@ -1,0 +1,33 @@
+//! The clusters in this repository, as the plugin builds them.
+
+use serde_json::Value;
+
+use super::pod_security;
+use crate::repo::build_this_repository;
+
+/// A cluster and its objects.
+pub(crate) struct Cluster {
+    pub(crate) name: String,
+    pub(crate) objects: Vec<Value>,
+}
+
+impl Cluster {
+    /// Returns the Pod Security configuration of the cluster's environment.
+    pub(crate) fn pod_security(&self) -> Value {
+        let settings =
+            self.objects.iter().find(|one| one["kind"] == "ConfigMap" && one["metadata"]["name"] == "cluster-settings");
+        let settings = settings.unwrap_or_else(|| panic!("{} has no ConfigMap cluster-settings", self.name));
+        pod_security::admission_configuration(settings["data"]["ENVIRONMENT"].as_str().unwrap())
+    }
+}
+
+/// Builds all clusters.
+pub(crate) fn all() -> Vec<Cluster> {
+    let built = build_this_repository(&["--vars", "flux/bootstrap.yaml", "--releases", "never"]);
+    let list = |value: &Value| value.as_array().unwrap().clone();
+    let objects = |cluster: &Value| list(&cluster["kustomizations"]).iter().flat_map(|one| list(&one["objects"])).collect();
+    list(&built["clusters"])
+        .iter()
+        .map(|cluster| Cluster { name: cluster["name"].as_str().unwrap().to_owned(), objects: objects(cluster) })
+        .collect()
+}

@@ -1,0 +1,60 @@
+//! The Pod Security settings that Talos configures in the API server.
+
+use serde_json::{Value, json};
+use test_support::repository;
+
+/// Returns the defaults of Talos with the patches of an environment in `terraform/environments`.
+pub(crate) fn admission_configuration(environment: &str) -> Value {
+    let mut configuration = talos_defaults();
+    let main = repository().join("terraform/environments").join(environment).join("main.tf");
+    let main = std::fs::read_to_string(&main).unwrap_or_else(|error| panic!("{}: {error}", main.display()));
+    let main = main.replace("${local.environment}", environment).replace("${var.regions[each.key].talos_patches}", "since-v1.14");
+    let patches: Vec<&str> = main.lines().filter_map(|line| line.trim().strip_prefix("file(\"${local.patches}/")).collect();
+    assert!(!patches.is_empty(), "{environment}: no patches in its main.tf");
+    for patch in patches {
+        let file = repository().join("talos/patches").join(patch.trim_end_matches("\"),"));
+        let text = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+        for document in serde_saphyr::from_multiple::<Value>(&text).unwrap() {
+            if document["kind"] == "KubeAdmissionControlConfig" {
+                assert_eq!(document["name"], "PodSecurity", "{}: unexpected plugin", file.display());
+                merge(&mut configuration, &document["configuration"]);
+            }
+        }
+    }
+    json!({
+        "apiVersion": "apiserver.config.k8s.io/v1",
+        "kind": "AdmissionConfiguration",
+        "plugins": [{"name": "PodSecurity", "configuration": configuration}],
+    })
+}
+
+/// Returns the defaults of Talos 1.14, with an API version that Kubernetes still supports.
+fn talos_defaults() -> Value {
+    json!({
+        "apiVersion": "pod-security.admission.config.k8s.io/v1",
+        "kind": "PodSecurityConfiguration",
+        "defaults": {
+            "enforce": "baseline", "enforce-version": "latest",
+            "audit": "restricted", "audit-version": "latest",
+            "warn": "restricted", "warn-version": "latest",
+        },
+        "exemptions": {"usernames": [], "runtimeClasses": [], "namespaces": ["kube-system"]},
+    })
+}
+
+/// Merges a patch like Talos: merges mappings, appends lists, and replaces other values.
+fn merge(into: &mut Value, patch: &Value) {
+    match (into, patch) {
+        (Value::Object(into), Value::Object(patch)) => {
+            for (key, value) in patch {
+                merge(into.entry(key).or_insert(Value::Null), value);
+            }
+        }
+        (Value::Array(into), Value::Array(patch)) => into.extend(patch.iter().cloned()),
+        (into, patch) => {
+            let same = into.is_null() || std::mem::discriminant(&*into) == std::mem::discriminant(patch);
+            assert!(same, "a patch cannot change the type of a value: {patch} over {into}");
+            *into = patch.clone();
+        }
+    }
+}

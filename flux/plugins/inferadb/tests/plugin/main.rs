@@ -1,0 +1,22 @@
+//! Runs the plugin as a program, with one module for each command or subject. `repo` creates the repositories that they use.
+
+#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
+
+mod build;
+mod clusters;
+mod completion;
+mod crd;
+mod crd_equality;
+mod diff;
+mod doctor;
+mod equality;
+mod faults;
+mod graph;
+mod helm;
+mod live;
+mod new_region;
+mod repo;
+mod schemas;
+#[cfg(unix)]
+mod untrusted;
+mod validate;

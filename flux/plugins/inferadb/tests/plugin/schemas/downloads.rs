@@ -1,0 +1,166 @@
+//! What is downloaded, and which schemas each cluster then uses.
+
+use super::fixture::{DEPLOYMENT, Fleet, crd, custom, helm_release, oci_release};
+use super::registry::chart;
+use crate::repo::{Ran, helm};
+
+const STABLE: &str = "url: 'https://charts.example.com/stable/'";
+const DOCKER_HUB: &str = "registry-1.docker.io";
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_misspelled_readiness_probe_is_a_finding() {
+    let fleet = Fleet::new();
+    fleet
+        .validates(2, "error: validation is incomplete: schemas not checked, as none are available; run `flux inferadb schemas`");
+    fleet.downloads(&[]);
+    fleet.validates(0, "2 objects checked: 0 findings, 0 waived\n");
+    fleet.repo.write("clusters/one/web.yaml", &DEPLOYMENT.replace("readinessProbe", "readynessProbe"));
+    fleet.validates(1, "schema: Deployment.apps default/web: `spec.template.spec.containers.0`: Additional properties are not allowed ('readynessProbe'");
+    fleet.repo.write("clusters/one/web.yaml", &DEPLOYMENT.replace("- name: web", "- name: null"));
+    fleet.validates(1, "`spec.template.spec.containers.0.name`");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn downloads_charts_with_their_definitions_once() {
+    let fleet = Fleet::new();
+    let files = [("crds/a.yaml", &*crd("Widget", "size")), ("charts/sub/crds/more/b.yml", &crd("Gadget", "size"))];
+    fleet.publish_in_index("widgets", "v1.0.0", &files);
+    let release = helm_release(STABLE, "1.0.0");
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    fleet.repo.write("clusters/one/objects.yaml", &[custom("Widget", "size"), custom("Gadget", "size")].join("---\n"));
+    fleet.downloads(&[]);
+    fleet.registry.take_requests();
+    fleet.downloads(&[]);
+    fleet.validates(0, "0 findings, 0 waived\n");
+    assert_eq!(fleet.registry.take_requests(), Vec::<String>::new());
+    fleet.repo.write("clusters/one/objects.yaml", &custom("Gadget", "sise"));
+    fleet.validates(1, "'sise' was unexpected");
+    fleet.repo.write("clusters/one/release.yaml", &release.replace("install:", "instal:"));
+    fleet.validates(1, "`instal` is not a value of chart widgets 1.0.0");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn each_cluster_uses_the_versions_that_it_pins() {
+    let fleet = Fleet::new();
+    fleet.add_cluster("two");
+    for (cluster, version, field) in [("one", "1.0.0", "size"), ("two", "2.0.0", "length")] {
+        fleet.registry.push(
+            DOCKER_HUB,
+            "team/widgets",
+            version,
+            &chart("widgets", version, &[("crds/a.yaml", &crd("Widget", field))]),
+        );
+        fleet.repo.write(&format!("clusters/{cluster}/release.yaml"), &oci_release(&format!("tag: {version}")));
+        fleet.repo.write(&format!("clusters/{cluster}/widget.yaml"), &custom("Widget", field));
+    }
+    fleet.downloads(&[]);
+    fleet.validates(0, "0 findings");
+    fleet.repo.write("clusters/two/widget.yaml", &custom("Widget", "size"));
+    fleet.validates(1, "'size' was unexpected) [two]");
+    fleet.repo.remove("clusters/two/widget.yaml");
+
+    fleet.repo.write("clusters/two/web.yaml", DEPLOYMENT);
+    fleet.publish_kubernetes("1.30", &["readinessProbe"]);
+    fleet.settings("schemas:\n  kubernetes: {default: '1.36', two: v1.30.4}\n");
+    fleet.downloads(&[]);
+    fleet.validates(1, "'livenessProbe' was unexpected) [two]");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_new_version_never_uses_the_schemas_of_the_old_one() {
+    let fleet = Fleet::new();
+    fleet.publish_in_index("widgets", "1.0.0", &[("crds/a.yaml", &crd("Widget", "size"))]);
+    fleet.repo.write("clusters/one/release.yaml", &helm_release(STABLE, "1.0.0"));
+    fleet.repo.write("clusters/one/widget.yaml", &custom("Widget", "size"));
+    fleet.downloads(&[]);
+    assert!(fleet.repo.run(&["doctor"]).out.contains("ok:       schemas ("));
+
+    fleet.repo.write("clusters/one/release.yaml", &helm_release(STABLE, "2.0.0"));
+    let missing = "the schemas of widgets 2.0.0 are not downloaded";
+    fleet.validates(2, &format!("error: validation is incomplete: {missing}; run `flux inferadb schemas`"));
+    assert!(fleet.repo.run(&["doctor"]).out.contains(&format!("warning:  {missing}\n          flux inferadb schemas\n")));
+    fleet.repo.remove(".flux-inferadb.yaml");
+    fleet.validates(0, &format!("{missing}; run `flux inferadb schemas`; no schema for 1 object: example.com/v1 Widget"));
+
+    fleet.publish_in_index("widgets", "2.0.0", &[("crds/a.yaml", &crd("Widget", "length"))]);
+    assert_eq!(fleet.download(&[]).out, "downloaded widgets 2.0.0\n");
+    fleet.validates(1, "'size' was unexpected");
+}
+
+#[test]
+#[ignore = "needs kustomize and helm"]
+fn renders_definitions_in_templates_with_the_values_of_the_release() {
+    let fleet = Fleet::new();
+    let template = format!("{{{{ if .Values.install }}}}\n{}{{{{ end }}}}\n", crd("Widget", "size"));
+    fleet.registry.push("ghcr.io", "team/widgets", "1.0.0_1", &chart("widgets", "1.0.0+1", &[("templates/crd.yaml", &template)]));
+    let release = helm_release("type: oci, url: 'oci://ghcr.io/team'", "1.0.0+1");
+    fleet.repo.write("clusters/one/release.yaml", &release.replace("install: true", "install: false"));
+    fleet.repo.write("clusters/one/widget.yaml", &custom("Widget", "sise"));
+    fleet.downloads(&["--helm", &helm()]);
+    fleet.validates(
+        1,
+        "schema-missing: Widget.example.com default/a: no schema for example.com/v1 Widget. Add its CRD to `schemas.crds`",
+    );
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    fleet.downloads(&["--helm", &helm()]);
+    fleet.validates(1, "'sise' was unexpected");
+    // `build` finds the chart too.
+    assert!(fleet.repo.run(&["build", "--helm", &helm()]).out.contains("name: widgets.example.com"));
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn downloads_declared_definitions_in_the_version_of_their_source() {
+    let fleet = Fleet::new();
+    fleet.registry.push(DOCKER_HUB, "team/widgets", "1.0.0", &chart("widgets", "1.0.0", &[]));
+    fleet.registry.put("example.com/v1.0.0/crds.yaml", crd("Widget", "size"));
+    fleet.repo.write("clusters/one/release.yaml", &oci_release("tag: 1.0.0"));
+    fleet.repo.write("clusters/one/widget.yaml", &custom("Widget", "sise"));
+    let url = "urls: ['https://example.com/v{version}/crds.yaml']";
+    fleet.settings(&format!("schemas:\n  crds:\n    - {{version-from: OCIRepository/default/widgets, {url}}}\n"));
+    fleet.downloads(&[]);
+    fleet.validates(1, "'sise' was unexpected");
+    fleet.settings(&format!("schemas:\n  crds:\n    - {{{url}}}\n"));
+    fleet.validates(2, ".flux-inferadb.yaml:5: `{version}` requires `version-from`");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn writes_to_another_folder_with_copies_for_other_tools() {
+    let fleet = Fleet::new();
+    let parent = tempfile::tempdir().unwrap();
+    let folder = parent.path().join("schemas");
+    let download = || fleet.downloads(&["--dir", folder.to_str().unwrap()]);
+    fleet.publish_in_index("widgets", "1.0.0", &[("crds/a.yaml", &crd("Widget", "size"))]);
+    fleet.repo.write("clusters/one/release.yaml", &helm_release(STABLE, "1.0.0"));
+    download();
+    let widgets = folder.join("crd-manifests/example.com/widgets.yaml");
+    assert!(widgets.is_file() && folder.join("k8s/apps/deployment_v1.json").is_file());
+    fleet.validates(2, "none are available");
+    let ran = Ran::new(&fleet.repo.command(&["validate"]).env("INFERADB_SCHEMA_DIR", &folder).output().unwrap());
+    assert_eq!(ran.code, 0, "{ran:?}");
+    fleet.repo.remove("clusters/one/release.yaml");
+    download();
+    assert!(!widgets.exists());
+
+    let ran = fleet.download(&["--dir", "clusters"]);
+    assert!(ran.code == 2 && ran.err.contains("contains files that `flux inferadb schemas` did not write"), "{ran:?}");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn warns_about_ranges_and_private_charts() {
+    let fleet = Fleet::new();
+    for (source, version, why) in [
+        (STABLE.to_owned(), "1.x", "`1.x` is not one version of its chart"),
+        (format!("{STABLE}, secretRef: {{name: a}}"), "1.0.0", "its HelmRepository requires credentials"),
+    ] {
+        fleet.repo.write("clusters/one/release.yaml", &helm_release(&source, version));
+        let ran = fleet.download(&[]);
+        assert!(ran.code == 0 && ran.err.contains(&format!("default/widgets: {why}")), "{ran:?}");
+    }
+}

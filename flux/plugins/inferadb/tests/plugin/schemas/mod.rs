@@ -1,0 +1,6 @@
+//! `flux inferadb schemas` with a registry on loopback, and what the other commands make of its downloads.
+
+mod downloads;
+mod failures;
+mod fixture;
+mod registry;

@@ -1,0 +1,13 @@
+//! `flux inferadb validate`, on a small repository: `rules` breaks each rule and expects one finding, `reports` tests the output.
+
+mod fixture;
+mod reports;
+mod rules;
+mod working_fleets;
+
+use crate::repo::{Ran, Repo};
+
+/// Runs `validate` with all rules, and with the charts and schemas of the repository.
+fn validate(repo: &Repo, options: &[&str]) -> Ran {
+    repo.run(&[&["validate", "--strict"], &fixture::OPTIONS[..], &[fixture::OTHER_KINDS], options].concat())
+}
