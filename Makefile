@@ -69,7 +69,8 @@ bench: ## Measure the speed of the provider and the Flux plugin; the first build
 	  cargo bench --locked --workspace --bench '*'
 
 release: ## Build and package the provider and the Flux plugin for this platform into .build/release
-	@$(XTASK) release
+	@$(XTASK) release build
+	@$(XTASK) release package
 
 sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cdx.json; needs Trivy
 	@mkdir -p .build

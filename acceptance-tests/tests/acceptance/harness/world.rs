@@ -53,6 +53,8 @@ impl World {
 
     /// Starts a sandbox of AWS with this configuration.
     pub(crate) async fn start_with(config: SandboxConfig) -> Self {
+        // Without Talos' own library, the simulated nodes accept more configs.
+        test_support::tool("machinery", "machinery");
         Self { stage: Stage::Aws(Sandbox::start(config).await.unwrap()) }
     }
 
