@@ -65,8 +65,7 @@ dr-drill: ## Replicate staging to a temporary region on AWS, and compare the dat
 bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour
 	@$(XTASK) tools --optimized kustomize kubectl flate terraform-provider-time machinery
 	$(BUILD) --release --bins
-	INFERADB_TEST_TOOLS=.build/bench INFERADB_PROVIDER=$(CURDIR)/target/release/terraform-provider-inferadb \
-	  cargo bench --locked --workspace --bench '*'
+	INFERADB_TEST_TOOLS=.build/bench cargo bench --locked --workspace --bench '*'
 
 release: ## Build and package the provider and the Flux plugin for this platform into .build/release
 	@$(XTASK) release build

@@ -408,7 +408,7 @@ require (
 replace k8s.io/pod-security-admission => github.com/kyverno/pod-security-admission v0.0.0-20251031094455-46f20778634f
 
 // With these versions, Go would compile Kubernetes' client libraries a second time (ADR 0027). Keep the libraries at the versions
-// of ../kubernetes/go.mod. scripts/align-go-tools.sh leaves this module out.
+// of ../kubernetes/go.mod.
 exclude (
 	github.com/go-logr/logr v1.4.4
 	github.com/go-openapi/analysis v0.25.5

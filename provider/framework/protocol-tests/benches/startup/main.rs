@@ -22,15 +22,15 @@ const MAX_MEMORY: u64 = 15_000;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
-    let program = |name: &str| std::env::var(name).unwrap_or_else(|_| panic!("set `{name}`, or run `make bench`"));
     // Linkers write files in a way that counts more of their pages as used memory than those of an installed program.
     let folder = TempDir::new().unwrap();
-    let install = |variable: &str| {
-        let path = folder.path().join(variable);
-        std::fs::copy(program(variable), &path).unwrap();
+    let install = |program: std::path::PathBuf| {
+        let path = folder.path().join(program.file_name().unwrap());
+        std::fs::copy(program, &path).unwrap();
         path
     };
-    let (ours, theirs) = (install("PROVIDER_CLI"), install("TIME_PROVIDER_CLI"));
+    let ours = install(test_support::built("terraform-provider-inferadb"));
+    let theirs = install(test_support::program("terraform-provider-time"));
     let identity = Identity::generate();
     let (mut our_starts, mut their_starts) = (Vec::new(), Vec::new());
     // Each round measures both, so that the load of the machine affects them equally.
