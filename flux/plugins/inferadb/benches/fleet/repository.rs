@@ -1,7 +1,7 @@
 //! A temporary repository in which files can be changed, and the programs that build it.
 
 use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -41,7 +41,8 @@ impl Repository {
         let mut files: Vec<(String, String)> = Vec::new();
         for cluster in self.clusters() {
             let folder = format!("flux/clusters/{cluster}");
-            let rendered = Command::new(tool("kustomize")).arg("build").arg(self.folder.path().join(&folder)).output();
+            let rendered =
+                Command::new(test_support::program("kustomize")).arg("build").arg(self.folder.path().join(&folder)).output();
             files.push((format!("{folder}/all.yaml"), String::from_utf8(rendered.unwrap().stdout).unwrap()));
             files.push((format!("{folder}/kustomization.yaml"), "resources:\n  - all.yaml\n".to_owned()));
         }
@@ -119,7 +120,7 @@ impl Repository {
         command
             .args(["build", "--releases", "never"])
             .current_dir(self.folder.path())
-            .env("KUSTOMIZE", tool("kustomize"))
+            .env("KUSTOMIZE", test_support::program("kustomize"))
             .env("FLUX_INFERADB_CACHE", cache);
         if self.folder.path().join("flux/bootstrap.yaml").exists() {
             command.args(["--vars", "flux/bootstrap.yaml"]);
@@ -130,25 +131,18 @@ impl Repository {
     /// Returns the CPU time of `kubectl kustomize` for a folder.
     pub(crate) fn kubectl(&self, root: &str) -> Duration {
         let arguments = ["kustomize", "--load-restrictor", "LoadRestrictionsNone", root];
-        cpu_time(timed(tool("kubectl")).args(arguments).current_dir(self.folder.path()))
+        cpu_time(timed(test_support::program("kubectl")).args(arguments).current_dir(self.folder.path()))
     }
 
     /// Returns the CPU time of flate for all clusters.
     pub(crate) fn flate(&self, cache: &Path) -> Duration {
         let build = |cluster: String| {
-            let mut command = timed(tool("flate"));
+            let mut command = timed(test_support::program("flate"));
             command.args(["build", "ks", "--no-progress", "--log-level", "error", "--cache-dir"]).arg(cache);
             cpu_time(command.arg("--path").arg(format!("flux/clusters/{cluster}")).current_dir(self.folder.path()))
         };
         self.clusters().into_iter().map(build).sum()
     }
-}
-
-/// Returns a program that `make bench` builds, with Go's usual optimizations.
-fn tool(name: &str) -> PathBuf {
-    let path = test_support::repository().join(".build/bench/bin").join(name);
-    assert!(path.is_file(), "{} is missing. Run `make bench`.", path.display());
-    path
 }
 
 /// Returns a command whose last line on standard error is the CPU time of a program and its children.
