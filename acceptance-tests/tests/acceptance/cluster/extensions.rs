@@ -146,7 +146,7 @@ async fn creates_and_imports(kind: Kind, encrypts_disks: bool) {
 }
 
 #[acceptance]
-async fn creates_and_imports(kind: Kind) {
+async fn creates_and_imports_if_disks_are_not_encrypted(kind: Kind) {
     creates_and_imports(kind, false).await;
 }
 

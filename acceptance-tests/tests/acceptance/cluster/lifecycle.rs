@@ -5,8 +5,6 @@ use std::collections::BTreeSet;
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
-use serde_json::json;
-use sha2::{Digest, Sha256};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
@@ -55,7 +53,7 @@ async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
 }
 
 #[acceptance(smoke)]
-async fn creates_scales_and_destroys(kind: Kind) {
+async fn creates_scales_and_destroys_on_aws(kind: Kind) {
     creates_scales_and_destroys(kind, Cloud::Aws).await;
 }
 

@@ -264,7 +264,7 @@ async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
     let old = instances(&world, "spot").await;
 
     // The second node stays in the ingress load balancer until the replacement of the first one is healthy.
-    support::wait_for_healthy_ingress(&world).await;
+    super::pools::wait_for_healthy_ingress(&world).await;
     world.aws().aws().hold_new_targets(true);
     let load_balancer = async {
         wait_for_more_calls(&world, &workspace, "TerminateInstances", 1).await;

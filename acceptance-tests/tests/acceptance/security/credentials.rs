@@ -73,15 +73,14 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Terraform and Python"]
-async fn credentials_leave_the_state_if_the_setting_is_unknown_in_the_plan() {
+#[acceptance]
+async fn credentials_leave_the_state_if_the_setting_is_unknown_in_the_plan(kind: Kind) {
     let world = World::start().await;
     let configuration = |extra: &str| {
         Configuration::cluster(world.cidr())
             .with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra.to_owned()))
     };
-    let workspace = world.workspace(Kind::Terraform, &configuration("credentials_in_state = true"));
+    let workspace = world.workspace(kind, &configuration("credentials_in_state = true"));
     workspace.apply().await.unwrap().succeeds();
     assert!(workspace.attributes("inferadb_cluster.demo").await.unwrap()["kubeconfig"].is_string());
 

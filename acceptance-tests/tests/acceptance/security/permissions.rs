@@ -10,9 +10,7 @@ use sandbox::ledger::{Fault, Injection, Matcher};
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import_region_and_cluster;
-use crate::harness::policies::{
-    BASE, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal, documented_policy, policy_for,
-};
+use crate::harness::policies::{BASE, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal, documented_policy};
 use crate::harness::world::World;
 use crate::integration::cloud_controller::create_objects_of_controllers;
 

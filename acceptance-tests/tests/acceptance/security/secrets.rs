@@ -148,7 +148,7 @@ async fn does_not_leak_secrets_on_docker(kind: Kind) {
     does_not_leak_secrets(kind, Cloud::Docker).await;
 }
 
-#[acceptance(docker, smoke)]
-async fn does_not_leak_secrets(kind: Kind) {
+#[acceptance(smoke)]
+async fn does_not_leak_secrets_on_aws(kind: Kind) {
     does_not_leak_secrets(kind, Cloud::Aws).await;
 }

@@ -116,7 +116,7 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
 }
 
 #[acceptance]
-async fn upgrades_two_minor_versions(kind: Kind) {
+async fn upgrades_two_minor_versions_on_aws(kind: Kind) {
     upgrades_two_minor_versions(kind, Cloud::Aws).await;
 }
 

@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
 use crate::harness::engine::OLDER_TALOS as BEFORE;
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::World;
 
 fn versions(cluster: &Json) -> BTreeSet<String> {
     let nodes = cluster["nodes"].as_object().unwrap();

@@ -5,6 +5,7 @@ use acceptance_tests::terraform::Kind;
 
 use super::attributes::{assert_refused, create_region};
 use crate::harness::configuration::Configuration;
+use crate::harness::world::World;
 
 #[acceptance]
 async fn lists_the_sources_of_missing_credentials(kind: Kind) {

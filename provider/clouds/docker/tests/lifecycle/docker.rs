@@ -246,7 +246,7 @@ async fn cluster_lifecycle() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Docker"]
+#[ignore = "needs Docker and the AWS CLI"]
 async fn backup_store_lifecycle() {
     let cloud = cloud().await;
     let region_owner = OwnershipId::random();
@@ -272,16 +272,21 @@ async fn backup_store_lifecycle() {
     let container = format!("inferadb_backup.{}", spec.name);
     let environment = docker(&["inspect", &container, "--format", "{{range .Config.Env}}{{println .}}{{end}}"]);
     let value = |name: &str| environment.iter().find_map(|line| line.strip_prefix(&format!("{name}="))).unwrap().to_owned();
-    let credentials =
-        aws_credential_types::Credentials::new(value("ROOT_ACCESS_KEY_ID"), value("ROOT_SECRET_ACCESS_KEY"), None, None, "test");
-    let config = aws_config::defaults(aws_config::BehaviorVersion::latest())
-        .region("local")
-        .credentials_provider(credentials)
-        .endpoint_url(format!("http://{}", state.host))
-        .load()
-        .await;
-    let s3 = aws_sdk_s3::Client::from_conf(aws_sdk_s3::config::Builder::from(&config).force_path_style(true).build());
-    s3.put_object().bucket(&spec.name).key("backup/properties/log_begin").body(b"x".to_vec().into()).send().await.expect("put");
+    let upload = std::process::Command::new("aws")
+        .args(["--region=local", &format!("--endpoint-url=http://{}", state.host), "s3api", "put-object"])
+        .args([
+            "--bucket",
+            &spec.name,
+            "--key=backup/properties/log_begin",
+            "--body",
+            concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml"),
+        ])
+        .env("AWS_ACCESS_KEY_ID", value("ROOT_ACCESS_KEY_ID"))
+        .env("AWS_SECRET_ACCESS_KEY", value("ROOT_SECRET_ACCESS_KEY"))
+        .env_remove("AWS_SESSION_TOKEN")
+        .output()
+        .expect("the AWS CLI");
+    assert!(upload.status.success(), "{}", String::from_utf8_lossy(&upload.stderr));
     let result = cloud.delete_backup(&spec.name, &ownership_id, false).await;
     let message = format!("{result:?}");
     assert!(matches!(result, Err(Error::NotEmpty { .. })) && message.contains("log_begin"), "{message}");
