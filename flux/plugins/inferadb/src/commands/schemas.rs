@@ -79,8 +79,12 @@ fn report_gaps(clusters: &[Cluster]) -> bool {
             );
         }
     }
-    unpinned.iter().for_each(|warning| print_warning(warning));
-    failures.iter().for_each(|failure| print_error(failure));
+    for warning in &unpinned {
+        print_warning(warning);
+    }
+    for failure in &failures {
+        print_error(failure);
+    }
     failures.is_empty()
 }
 

@@ -44,7 +44,7 @@ impl Settings {
             }
             match section.at(&["crds"]) {
                 Some(Node { kind: Kind::List(items), .. }) => {
-                    settings.crds = items.iter().map(crd_source).collect::<Result<_>>()?
+                    settings.crds = items.iter().map(crd_source).collect::<Result<_>>()?;
                 }
                 Some(other) => return Err(invalid(other.line, "`crds` must be a list")),
                 None => {}

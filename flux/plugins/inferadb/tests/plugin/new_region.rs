@@ -101,6 +101,13 @@ fn settings(repo: &Repo, cluster: &str) -> Value {
         .clone()
 }
 
+/// Returns the name of a region's backup bucket, with the prefix that a cluster in nyc1 has.
+fn bucket_like(repo: &Repo, cluster: &str, region: &str) -> String {
+    let settings: Value = serde_saphyr::from_str(&read(repo, &format!("flux/clusters/{cluster}/cluster-settings.yaml"))).unwrap();
+    let prefix = settings["data"]["FDB_BACKUP_BUCKET"].as_str().unwrap().strip_suffix("-nyc1-fdb-backup").unwrap();
+    format!("{prefix}-{region}-fdb-backup")
+}
+
 #[test]
 #[ignore = "needs kustomize"]
 fn recreates_a_removed_region_exactly() {
@@ -137,6 +144,7 @@ fn adds_a_region_that_builds_and_validates() {
     let repo = tree();
     let ran = repo.run(&LONDON);
     assert_success(&ran);
+    let bucket = bucket_like(&repo, "staging-nyc1", "lon1");
     let settings = settings(&repo, "staging-lon1");
     for (key, value) in [
         ("CLUSTER_NAME", "staging-lon1"),
@@ -146,7 +154,7 @@ fn adds_a_region_that_builds_and_validates() {
         ("POD_CIDR", "10.150.0.0/16"),
         (
             "FDB_BACKUP_URL",
-            "blobstore://@s3.eu-west-2.amazonaws.com/staging-lon1?bucket=inferadb-staging-lon1-fdb-backup&region=eu-west-2&secure_connection=1",
+            &format!("blobstore://@s3.eu-west-2.amazonaws.com/staging-lon1?bucket={bucket}&region=eu-west-2&secure_connection=1"),
         ),
         ("FDB_BACKUP_RETENTION_DAYS", "30"),
     ] {
@@ -298,7 +306,7 @@ fn adds_a_second_region_that_another_environment_has() {
     let (staging, production) = (settings(&repo, "staging-london"), settings(&repo, "prod-london"));
     assert_eq!(staging["PROVIDER_REGION"], production["PROVIDER_REGION"]);
     assert_eq!(production["FDB_NODES"], "9");
-    assert_eq!(production["FDB_BACKUP_BUCKET"], "inferadb-production-london-fdb-backup");
+    assert_eq!(production["FDB_BACKUP_BUCKET"], bucket_like(&repo, "prod-nyc1", "london"));
     validates(&repo);
 }
 
