@@ -14,9 +14,11 @@ pub(crate) fn build_this_repository(arguments: &[&str]) -> Value {
     if !arguments.contains(&"never") {
         command.arg("--chart-location").arg(charts().join("{{.Chart}}-{{.Version}}")).env("HELM", program("helm"));
     }
-    // Tests run in processes of their own, and share the work through the plugin's cache.
+    // Tests run in processes of their own, and take turns to share the work through the plugin's cache.
     let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("flux-inferadb");
     cached(&cache, &[env!("CARGO_BIN_EXE_flux-inferadb").into()], |_| {});
+    let turn = std::fs::File::create(cache.with_extension("turn")).unwrap();
+    turn.lock().unwrap();
     command.env("KUSTOMIZE", program("kustomize")).env("FLUX_INFERADB_CACHE", cache).env_remove("INFERADB_SCHEMA_DIR");
     let output = command.output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
