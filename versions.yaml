@@ -1,7 +1,8 @@
-# Versions of all components. `preferred` is used in examples, environments and tests. `supported` is the accepted range. `source` says where
-# the range comes from.
+# Versions of all components. `preferred` is used in examples, environments and tests. `supported` is the accepted range. `source`
+# says where the range comes from.
 #
-# Change a version with `cargo xtask set-version`. The comments for Renovate name a chart or image; `prefix=v` means that its tags have no `v`.
+# Change a version with `cargo xtask set-version`. The comments for Renovate name a chart or image; `prefix=v` means that its tags
+# have no `v`.
 
 talos:
   preferred: v1.14.1

@@ -32,8 +32,8 @@ fi
 registry=inferadb-dev-registry
 port=${DEV_REGISTRY_PORT:-5050}
 registry_version=3.1.2
-# The provider assigns the lower half of the network to nodes. Docker assigns addresses from the start of the upper half, so one near
-# its end stays free.
+# The provider assigns the lower half of the network to nodes. Docker assigns addresses from the start of the upper half, so one
+# near its end stays free.
 instance=flux/clusters/dev-local/flux-system/flux-instance.yaml
 address=$(sed -nE 's|^ *url: oci://([0-9.]+):5000/.*|\1|p' "$instance")
 subnet=$(docker network inspect --format '{{(index .IPAM.Config 0).Subnet}}' "$network")

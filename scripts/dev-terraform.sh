@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Shared by dev-up.sh and dev-down.sh, which source it from the repository's root. `dev_terraform` runs Terraform or OpenTofu in
-# terraform/environments/dev with this checkout's provider, whose path `dev_provider` prints. `$dev` is the directory for generated
-# files.
+# terraform/environments/dev with this checkout's provider, whose path `dev_provider` prints. `$dev` is the directory for
+# generated files.
 
 dev=$PWD/.build/dev
 mkdir -p "$dev"

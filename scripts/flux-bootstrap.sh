@@ -57,7 +57,8 @@ if [ -n "$managed" ]; then
   # This checkout may be older than what Flux has installed.
   echo "Flux manages flux-operator"
 else
-  # Helm cannot adopt a Deployment from the operator's plain manifests, because its selector differs. Flux keeps running without it.
+  # Helm cannot adopt a Deployment from the operator's plain manifests, because its selector differs. Flux keeps running without
+  # it.
   plain=$(operator 'app.kubernetes.io/managed-by!=Helm')
   if [ -n "$plain" ]; then kubectl_flux delete "$plain"; fi
 

@@ -1,5 +1,5 @@
-# Values for the Cilium that clusters are bootstrapped with, from Cilium's documentation for Talos Linux (1.20). Flux adopts the release
-# and must use the same values: flux/infrastructure/base/controllers/cilium.
+# Values for the Cilium that clusters are bootstrapped with, from Cilium's documentation for Talos Linux (1.20). Flux adopts the
+# release and must use the same values: flux/infrastructure/base/controllers/cilium.
 ipam:
   mode: kubernetes # each node gets a pod CIDR from the cluster's `pod_cidr`
 kubeProxyReplacement: true

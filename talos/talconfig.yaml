@@ -1,5 +1,5 @@
-# talhelper configuration (https://github.com/budimanjojo/talhelper) for machines that the provider does not create, such as bare metal:
-# a cluster with production's node pools and patches.
+# talhelper configuration (https://github.com/budimanjojo/talhelper) for machines that the provider does not create, such as bare
+# metal: a cluster with production's node pools and patches.
 #
 #   talhelper gensecret > talsecret.sops.yaml && sops --encrypt --in-place talsecret.sops.yaml
 #   talhelper genconfig

@@ -1,5 +1,5 @@
-//! Compares the time of a Talos upgrade with its critical path: the reboots that must not happen at the same time. Fails if the provider
-//! needs much longer.
+//! Compares the time of a Talos upgrade with its critical path: the reboots that must not happen at the same time. Fails if the
+//! provider needs much longer.
 //!
 //! The nodes are simulated, and reboot as slowly as this program says. Run it with `make bench`, which builds the provider.
 

@@ -1,4 +1,5 @@
-# Pages on failures. A Provider cannot read PagerDuty's routing key from a Secret, so it is a variable from the Secret `cluster-secrets`.
+# Pages on failures. A Provider cannot read PagerDuty's routing key from a Secret, so it is a variable from the Secret
+# `cluster-secrets`.
 apiVersion: notification.toolkit.fluxcd.io/v1beta3
 kind: Provider
 metadata:

@@ -41,9 +41,9 @@ enum Command {
 
 /// Print a short-lived kubeconfig for a cluster.
 ///
-/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the Docker
-/// CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of the cluster
-/// with the role `os:admin`.
+/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
+/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
+/// the cluster with the role `os:admin`.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Use the cluster for an hour
@@ -62,9 +62,9 @@ struct KubeconfigArgs {
 
 /// Print a short-lived talosconfig for a cluster.
 ///
-/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the Docker
-/// CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of the cluster
-/// with the role `os:admin`.
+/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
+/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
+/// the cluster with the role `os:admin`.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Show the services of all control-plane nodes

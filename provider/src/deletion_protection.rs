@@ -14,19 +14,21 @@ pub(crate) async fn apply(cloud: &dyn Cloud, anchor: &AnchorResource, planned: &
     cloud.tag_anchor(anchor, &AnchorTag::Protected(protect)).await
 }
 
-/// Returns `deletion_protection` after a refresh. Without the tag, the value in the state still applies, and [`drift`] reports the tag.
+/// Returns `deletion_protection` after a refresh. Without the tag, the value in the state still applies, and [`drift`] reports
+/// the tag.
 pub(crate) fn refresh(anchor: &AnchorResource, state: &Value<bool>) -> Value<bool> {
     if anchor.is_protected() { true.into() } else { state.clone() }
 }
 
-/// Returns the entry of `drift` if the tag is missing. The refresh does not restore the tag, because another run may just have removed it.
+/// Returns the entry of `drift` if the tag is missing. The refresh does not restore the tag, because another run may just have
+/// removed it.
 pub(crate) fn drift(anchor: &AnchorResource, state: &Value<bool>) -> Option<String> {
     let is_missing = anchor.finished && !anchor.is_protected() && state.known() == Some(&true);
     is_missing.then(|| "the tag for `deletion_protection` is missing".to_owned())
 }
 
-/// Refuses to destroy or replace a resource that is protected in the state. Unfinished ones contain nothing to protect, and the next apply
-/// must be able to resume their creation. `resource` is its type and name for the error.
+/// Refuses to destroy or replace a resource that is protected in the state. Unfinished ones contain nothing to protect, and the
+/// next apply must be able to resume their creation. `resource` is its type and name for the error.
 pub(crate) fn check_state(resource: &str, deletion_protection: &Value<bool>, status: &Value<String>) -> Result<(), Diagnostic> {
     if deletion_protection.known() != Some(&true) || status.as_str() == Some(UNFINISHED) {
         return Ok(());

@@ -32,7 +32,8 @@ pub(crate) struct ExcessRules {
 }
 
 impl ExcessRules {
-    /// Warns unless the account's quota is high enough. Assumes the default if the cloud region is unknown or does not report the quota.
+    /// Warns unless the account's quota is high enough. Assumes the default if the cloud region is unknown or does not report the
+    /// quota.
     pub(crate) async fn warn(&self, cx: &PlanContext<ProviderData>, cloud_region: Option<&CloudRegion>) {
         let quota = match cloud_region {
             Some(cloud_region) => Box::pin(account_quota(&cx.provider_data, cloud_region)).await,
@@ -79,7 +80,8 @@ pub(crate) fn excess_node_rules(cloud: ProviderType, talos_api_allowed_cidrs: &(
     excess(cloud, std::slice::from_ref(talos_api_allowed_cidrs), 1, others)
 }
 
-/// Returns the rules of a load balancer if they exceed the default quota. `ports` is the number of ports that each CIDR block can reach.
+/// Returns the rules of a load balancer if they exceed the default quota. `ports` is the number of ports that each CIDR block can
+/// reach.
 pub(crate) fn excess_rules(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize) -> Option<ExcessRules> {
     excess(cloud, lists, ports, 0)
 }
@@ -94,8 +96,8 @@ fn excess(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize, othe
     Some(ExcessRules { count, others, default_quota: limits.max_rules, quota_name: limits.quota, attribute: longest.clone() })
 }
 
-/// Refuses more nodes than can reach the Kubernetes API. They use its public address, so each needs a rule unless all addresses are
-/// allowed. `deleted` is the number of old nodes, which exist until the new ones are ready.
+/// Refuses more nodes than can reach the Kubernetes API. They use its public address, so each needs a rule unless all addresses
+/// are allowed. `deleted` is the number of old nodes, which exist until the new ones are ready.
 pub(crate) fn check_nodes(
     cloud: ProviderType,
     kubernetes_api_allowed_cidrs: &[String],

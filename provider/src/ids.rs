@@ -1,4 +1,5 @@
-//! IDs of resources. They contain all that is needed to find a resource in its cloud. The plan for a new region already has its ID.
+//! IDs of resources. They contain all that is needed to find a resource in its cloud. The plan for a new region already has its
+//! ID.
 //!
 //! | resource | `id` | `terraform import` also accepts |
 //! | --- | --- | --- |
@@ -12,7 +13,8 @@ use clouds::{CloudRegion, ProviderType, Scope};
 
 use crate::names::check_dns_label;
 
-/// Maximum length of the names of environments and regions. Both are part of the names of cloud resources, whose length is limited.
+/// Maximum length of the names of environments and regions. Both are part of the names of cloud resources, whose length is
+/// limited.
 pub(crate) const MAX_SCOPE_NAME: usize = 24;
 
 /// An invalid ID.

@@ -13,7 +13,8 @@
 //! | `firewall` | CIDR blocks that a firewall allows, and warnings about its limits |
 //! | `ids`, `names`, `cidr`, `tags`, `values` | formats and conversions |
 //!
-//! The `clouds` crate is the interface to the clouds, and the program in `provider/bin` passes their implementations to [`run`]. The `talos` crate generates machine configs and controls nodes.
+//! The `clouds` crate is the interface to the clouds, and the program in `provider/bin` passes their implementations to [`run`].
+//! The `talos` crate generates machine configs and controls nodes.
 
 mod backup;
 mod capabilities;

@@ -1,9 +1,10 @@
 //! Ownership of cloud resources: which ones a Terraform resource adopts, changes and deletes.
 //!
-//! Terraform stores a resource in the state only after the provider has created it. If the provider is killed before that, there are
-//! cloud resources that no state knows. To find them again, each Terraform resource has an anchor: its first cloud resource, which is
-//! the network of a region, the security group of a cluster, or the bucket of a backup store. The anchor is tagged with a random
-//! ownership ID, which is also in the state (attribute `ownership_id`). Another tag shows whether the resource is finished:
+//! Terraform stores a resource in the state only after the provider has created it. If the provider is killed before that, there
+//! are cloud resources that no state knows. To find them again, each Terraform resource has an anchor: its first cloud resource,
+//! which is the network of a region, the security group of a cluster, or the bucket of a backup store. The anchor is tagged with
+//! a random ownership ID, which is also in the state (attribute `ownership_id`). Another tag shows whether the resource is
+//! finished:
 //!
 //! | finished | meaning | next create | refresh |
 //! | --- | --- | --- | --- |
@@ -48,7 +49,8 @@ pub(crate) enum Decision<'a> {
 }
 
 impl Decision<'_> {
-    /// Returns whether the resource is in the state of this run. The plan then replaces it, for example because its creation failed.
+    /// Returns whether the resource is in the state of this run. The plan then replaces it, for example because its creation
+    /// failed.
     pub(crate) fn is_in_own_state(&self, provider: &ProviderData) -> bool {
         match self {
             Self::Finished(anchor) | Self::Adopt { anchor, .. } => {
@@ -101,7 +103,8 @@ pub(crate) async fn find(
 
 /// Finds the anchor to import, and its ownership ID.
 ///
-/// An import keeps the existing ownership ID, so that it changes nothing in the cloud. It adds a new one only if the tag is missing.
+/// An import keeps the existing ownership ID, so that it changes nothing in the cloud. It adds a new one only if the tag is
+/// missing.
 pub(crate) async fn import(
     cloud: &dyn Cloud,
     kind: ResourceKind,
@@ -120,8 +123,8 @@ pub(crate) async fn import(
 
 /// What the old and the new resource of a replacement must have in common to use the same cloud resources.
 ///
-/// Terraform taints a resource if its creation fails, so the next apply replaces it. If both have the same key, the delete keeps the
-/// cloud resources, and the create adopts them. The delete receives the new resource's key as planned private data.
+/// Terraform taints a resource if its creation fails, so the next apply replaces it. If both have the same key, the delete keeps
+/// the cloud resources, and the create adopts them. The delete receives the new resource's key as planned private data.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ReplacementKey {
     /// `id` of the resource. Empty if no create follows the delete.
@@ -188,9 +191,9 @@ pub(crate) fn missing(kind: ResourceKind, id: &str) -> Diagnostic {
 
 /// Returns a warning if the planned create adopts an existing resource, or will fail because of it.
 ///
-/// The plan only warns. With `create_before_destroy`, Terraform plans the create again during the apply, when the existing resource is
-/// already a deposed object. If that plan failed, the resource would stay deposed, and the next apply would destroy it. If the create
-/// fails, Terraform restores it.
+/// The plan only warns. With `create_before_destroy`, Terraform plans the create again during the apply, when the existing
+/// resource is already a deposed object. If that plan failed, the resource would stay deposed, and the next apply would destroy
+/// it. If the create fails, Terraform restores it.
 pub(crate) fn existing_warning(
     decision: &Decision<'_>,
     import_id: &str,

@@ -1,7 +1,7 @@
 //! What the plans of one Terraform run know about each other.
 //!
-//! Terraform plans resources concurrently, before any of them exists. Conflicts between them, such as overlapping networks, do not show
-//! in the cloud yet.
+//! Terraform plans resources concurrently, before any of them exists. Conflicts between them, such as overlapping networks, do
+//! not show in the cloud yet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};

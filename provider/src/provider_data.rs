@@ -111,7 +111,8 @@ impl ProviderData {
         cell.get_or_try_init(|| self.connect(cloud_region)).await.cloned()
     }
 
-    /// Returns the connection for the checks of a plan, or `None` if the cloud's settings are still unknown. The checks then run at apply.
+    /// Returns the connection for the checks of a plan, or `None` if the cloud's settings are still unknown. The checks then run
+    /// at apply.
     pub(crate) async fn connection_if_known(&self, cloud_region: &CloudRegion) -> Result<Option<Connection>, Diagnostic> {
         if self.settings.are_known(cloud_region.provider_type) { self.connection(cloud_region).await.map(Some) } else { Ok(None) }
     }
@@ -178,8 +179,8 @@ impl ProviderData {
         }
     }
 
-    /// Checks that a resource to create or import belongs to the provider's environment. `source` is where `environment` comes from,
-    /// such as `` `region_id` ``.
+    /// Checks that a resource to create or import belongs to the provider's environment. `source` is where `environment` comes
+    /// from, such as `` `region_id` ``.
     pub(crate) fn check_environment(&self, id: &str, environment: &str, source: &str) -> Result<(), Diagnostic> {
         match self.environment.as_str() {
             Some(own) if own != environment => {

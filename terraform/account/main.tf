@@ -1,4 +1,5 @@
-# Resources that all environments in an AWS account share: the bucket for Terraform states, the DNS zones and the cost allocation tag.
+# Resources that all environments in an AWS account share: the bucket for Terraform states, the DNS zones and the cost allocation
+# tag.
 
 provider "aws" {
   region              = var.provider_region

@@ -7,7 +7,8 @@ pub fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
 
-/// Returns a file or folder that `cargo xtask tools NAME` puts at `path` in `.build`, or in the folder that `$INFERADB_TEST_TOOLS` names.
+/// Returns a file or folder that `cargo xtask tools NAME` puts at `path` in `.build`, or in the folder that
+/// `$INFERADB_TEST_TOOLS` names.
 pub fn tool(name: &str, path: &str) -> PathBuf {
     let path = repository().join(std::env::var_os("INFERADB_TEST_TOOLS").unwrap_or_else(|| ".build".into())).join(path);
     assert!(path.exists(), "{} is missing. Run `cargo xtask tools {name}`.", path.display());

@@ -1,4 +1,5 @@
-//! Generates the provider's pages from its schema, `templates/` and `examples/`, and runs the tests that generate all other pages.
+//! Generates the provider's pages from its schema, `templates/` and `examples/`, and runs the tests that generate all other
+//! pages.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::symlink;

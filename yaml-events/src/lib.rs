@@ -1,8 +1,9 @@
 //! Reads YAML as a sequence of events.
 //!
-//! The Terraform provider and the Flux plugin build their own trees from it, because Talos and Kubernetes do not agree on the types of
-//! scalars. This crate does what is the same for both: it replaces aliases with the nodes that they refer to, limits the size and depth
-//! of a document, and rejects unknown tags. Create [`Events`] and call [`Events::next_event`] until it returns [`Event::End`].
+//! The Terraform provider and the Flux plugin build their own trees from it, because Talos and Kubernetes do not agree on the
+//! types of scalars. This crate does what is the same for both: it replaces aliases with the nodes that they refer to, limits the
+//! size and depth of a document, and rejects unknown tags. Create [`Events`] and call [`Events::next_event`] until it returns
+//! [`Event::End`].
 
 #![cfg_attr(test, allow(clippy::unwrap_used, reason = "tests"))]
 

@@ -6,8 +6,8 @@ use serde_json::json;
 
 use crate::tree::{BuiltObject, built_objects, clusters, files, read, yaml};
 
-/// Returns workload, namespace and service account of the documented roles whose workload is installed. The tests of the Terraform tree
-/// compare the same table with the roles' trust policies.
+/// Returns workload, namespace and service account of the documented roles whose workload is installed. The tests of the
+/// Terraform tree compare the same table with the roles' trust policies.
 fn documented_roles() -> BTreeSet<[String; 3]> {
     let page = read("flux/infrastructure/aws/README.md");
     let rows = page.lines().skip_while(|line| !line.starts_with("| workload |")).take_while(|line| line.starts_with('|')).skip(2);

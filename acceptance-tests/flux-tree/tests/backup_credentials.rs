@@ -1,4 +1,5 @@
-//! The component `fdb-backup-credentials`. `fake/aws` plays STS here. The tests of the Terraform tree run the script with the AWS CLI.
+//! The component `fdb-backup-credentials`. `fake/aws` plays STS here. The tests of the Terraform tree run the script with the AWS
+//! CLI.
 
 use std::fs;
 use std::path::Path;

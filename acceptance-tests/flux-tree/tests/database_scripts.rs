@@ -1,4 +1,5 @@
-//! The scripts of `flux/database`. The programs in `fake-database` play FoundationDB, DNS and HTTP servers from files in a directory.
+//! The scripts of `flux/database`. The programs in `fake-database` play FoundationDB, DNS and HTTP servers from files in a
+//! directory.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -19,7 +19,8 @@ const STEPS: [&str; 7] = [
     "apply -input=false -auto-approve\n",
 ];
 
-/// Runs the drill while commands that match `failing` fail. Returns whether it succeeded, and the indexes of the steps that it took.
+/// Runs the drill while commands that match `failing` fail. Returns whether it succeeded, and the indexes of the steps that it
+/// took.
 fn drill(arguments: &[&str], failing: &str) -> (bool, Vec<usize>) {
     let world = World::new();
     let scripts = world.path("scripts");

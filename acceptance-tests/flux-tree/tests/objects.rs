@@ -79,7 +79,8 @@ fn containers_have_resource_requests_and_a_pinned_image() {
     assert!(count > 0);
 }
 
-/// A merge that removes a file by accident must not delete the network, Flux or the content of a namespace, and must not open a namespace.
+/// A merge that removes a file by accident must not delete the network, Flux or the content of a namespace, and must not open a
+/// namespace.
 #[test]
 #[ignore = "needs flux-oracle"]
 fn essential_objects_are_never_pruned() {

@@ -125,7 +125,8 @@ impl Aws {
         state.impaired.extend(since.map(|since| (instance_id.to_owned(), since.into())));
     }
 
-    /// Allows only what this IAM policy allows. `None` allows everything. boto3 is exempt: with it, tests act as an administrator.
+    /// Allows only what this IAM policy allows. `None` allows everything. boto3 is exempt: with it, tests act as an
+    /// administrator.
     pub fn set_policy(&self, policy: Option<serde_json::Value>) {
         self.cloud.state().policy = policy.map(Arc::new);
     }

@@ -71,7 +71,8 @@ pub fn filesystem_mirror(folder: &Path) -> Result<PathBuf> {
     )
 }
 
-/// Writes a configuration with `dev_overrides`: no `terraform init`, no lock file, and no checksum of the provider on every command.
+/// Writes a configuration with `dev_overrides`: no `terraform init`, no lock file, and no checksum of the provider on every
+/// command.
 pub fn dev_overrides(folder: &Path) -> Result<PathBuf> {
     let programs = folder.join("provider");
     copy_provider(&provider()?, &programs.join(PROVIDER))?;

@@ -4,8 +4,8 @@
 //! - `GET /inventory`: all cloud resources.
 //! - `GET /created`: how many resources were created, by action.
 //! - `GET /unreviewed`: called actions for which moto was never compared with AWS.
-//! - `POST /faults` with `{"matcher": {"action": "RunInstances"}, "injection": {"fault": "throttle"}, "times": 2}`: injects a fault,
-//!   and returns its ID.
+//! - `POST /faults` with `{"matcher": {"action": "RunInstances"}, "injection": {"fault": "throttle"}, "times": 2}`: injects a
+//!   fault, and returns its ID.
 //! - `DELETE /faults`: removes all faults.
 //! - `POST /quota` with `{"instances": 3}` (or `null`): limits the running instances.
 

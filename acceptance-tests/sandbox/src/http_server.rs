@@ -12,8 +12,8 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Starts a server on a loopback port. 0 selects a free one. Returns its address, and a guard that stops the server and its connections when
-/// dropped.
+/// Starts a server on a loopback port. 0 selects a free one. Returns its address, and a guard that stops the server and its
+/// connections when dropped.
 pub(crate) async fn start<S>(port: u16, service: S) -> std::io::Result<(SocketAddr, DropGuard)>
 where
     S: Service<Request<Incoming>, Response = Response<Full<Bytes>>> + Clone + Send + 'static,

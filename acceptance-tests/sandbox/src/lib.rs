@@ -1,8 +1,8 @@
 //! AWS, Talos nodes and the Kubernetes API, simulated on loopback addresses.
 //!
 //! [`Sandbox`] starts everything. [`aws`] is the cloud, which hands its instances to an [`instance_host`]. [`nodes`] runs them as
-//! Talos nodes with a [`kube_api`], and [`load_balancer`] connects clients to them. `image_factory` builds images with system extensions. The [`ledger`] records every call, and
-//! injects faults.
+//! Talos nodes with a [`kube_api`], and [`load_balancer`] connects clients to them. `image_factory` builds images with system
+//! extensions. The [`ledger`] records every call, and injects faults.
 
 pub mod aws;
 pub mod cli_config;

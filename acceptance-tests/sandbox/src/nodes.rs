@@ -1,7 +1,7 @@
 //! Simulated Talos nodes: all of them run in this process, each on its own addresses.
 //!
-//! A node boots from its user data and later from its disk, starts its services one after the other, and joins etcd and Kubernetes.
-//! It answers like the nodes with v1.8.0 whose answers were recorded, and otherwise like Talos' source code.
+//! A node boots from its user data and later from its disk, starts its services one after the other, and joins etcd and
+//! Kubernetes. It answers like the nodes with v1.8.0 whose answers were recorded, and otherwise like Talos' source code.
 //!
 //! Start reading at [`NodeHost`]. Each module uses only the modules below it:
 //!

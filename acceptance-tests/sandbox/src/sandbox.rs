@@ -143,8 +143,8 @@ impl Sandbox {
         self.nodes.as_ref()
     }
 
-    /// Returns the host of the Image Factory for the provider's `image_factory`: `127.0.0.1:PORT`. Nodes can also use the schematics that it
-    /// knows with `factory.talos.dev`. Empty if the instances run no nodes.
+    /// Returns the host of the Image Factory for the provider's `image_factory`: `127.0.0.1:PORT`. Nodes can also use the
+    /// schematics that it knows with `factory.talos.dev`. Empty if the instances run no nodes.
     pub fn image_factory(&self) -> String {
         self.image_factory.as_ref().map(ImageFactory::host).unwrap_or_default()
     }

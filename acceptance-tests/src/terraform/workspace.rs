@@ -186,7 +186,8 @@ impl Workspace {
 
     /// Returns the attributes of a resource of the root module in the state, or `Null` if it does not exist.
     ///
-    /// Reads the state file, because `show` would start the provider. Values of dynamic types are objects with `type` and `value`.
+    /// Reads the state file, because `show` would start the provider. Values of dynamic types are objects with `type` and
+    /// `value`.
     pub async fn attributes(&self, address: &str) -> Result<Json> {
         let text = match tokio::fs::read_to_string(self.path().join("terraform.tfstate")).await {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Json::Null),

@@ -1,5 +1,5 @@
-//! Drains nodes with the provider's code. Each test runs against the Kubernetes API of the sandbox and against a real API server, which
-//! shows that they behave alike.
+//! Drains nodes with the provider's code. Each test runs against the Kubernetes API of the sandbox and against a real API server,
+//! which shows that they behave alike.
 
 #![allow(clippy::panic, clippy::unwrap_used, reason = "tests panic")]
 

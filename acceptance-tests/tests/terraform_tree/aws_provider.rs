@@ -1,5 +1,5 @@
-//! The provider `hashicorp/aws`, as one process for all commands of a test. Terraform would start it several times for each command,
-//! and each start takes seconds.
+//! The provider `hashicorp/aws`, as one process for all commands of a test. Terraform would start it several times for each
+//! command, and each start takes seconds.
 
 use std::process::Stdio;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and `terraform/prices.yaml`. `make docs` writes them.
+//! Generates the tables in `docs/cost-estimation.md` from the environments, `flux/` and `terraform/prices.yaml`. `make docs`
+//! writes them.
 
 use std::fmt::Write as _;
 

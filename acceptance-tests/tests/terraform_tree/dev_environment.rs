@@ -150,7 +150,8 @@ fn files_in(folder: &Path) -> BTreeSet<PathBuf> {
     entries.flat_map(|path| if path.is_dir() { files_in(&path) } else { [path].into() }).collect()
 }
 
-/// Waits until no other test of this module runs: all use the same names on the engine. Dropping the file lets the next one start.
+/// Waits until no other test of this module runs: all use the same names on the engine. Dropping the file lets the next one
+/// start.
 fn take_turn() -> fs::File {
     let file =
         fs::File::create(format!("{}.dev-environment.lock", variable("INFERADB_TEST_DOCKER_HOST").trim_start_matches("unix://")))

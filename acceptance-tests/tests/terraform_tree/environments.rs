@@ -1,4 +1,5 @@
-//! Staging and production, applied from their own files. Only the CIDR blocks of networks change, so that this machine answers them.
+//! Staging and production, applied from their own files. Only the CIDR blocks of networks change, so that this machine answers
+//! them.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -9,7 +9,8 @@ pub(crate) const LOOPBACK: &str = r#"["127.0.0.0/8"]"#;
 /// The sandbox's hosted zones, by environment.
 pub(crate) const ZONES: [(&str, &str); 2] = [("production", "inferadb.com"), ("staging", "staging.inferadb.com")];
 
-/// Returns the content of [`FILE`] for the sandbox. It sets all values that depend on an account, because a fork may have committed its own.
+/// Returns the content of [`FILE`] for the sandbox. It sets all values that depend on an account, because a fork may have
+/// committed its own.
 pub(crate) fn values(zone: &str) -> String {
     format!(
         r#"allowed_account_ids          = ["123456789012"]

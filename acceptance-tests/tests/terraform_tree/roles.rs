@@ -21,7 +21,8 @@ fn statements(policy: &Json) -> Vec<Json> {
     serde_json::from_str::<Json>(policy.as_str().unwrap()).unwrap()["Statement"].as_array().unwrap().clone()
 }
 
-/// Asserts that a region has the documented roles, whose names start with `prefix`, and that each trusts its service account in this cluster.
+/// Asserts that a region has the documented roles, whose names start with `prefix`, and that each trusts its service account in
+/// this cluster.
 pub(crate) fn assert_documented_roles(resources: &[Json], prefix: &str) {
     let provider = of_type(resources, "inferadb_cluster").next().unwrap()["values"]["oidc_provider_arn"].as_str().unwrap();
     let subject = format!("{}:sub", provider.split_once("oidc-provider/").unwrap().1);
@@ -67,7 +68,8 @@ pub(crate) fn assert_tags_allow(resources: &[Json], action: &str, resource: &str
     }
 }
 
-/// Runs the sidecar of the backup agents with a token of the cluster, against the sandbox's STS and the role that Terraform has created.
+/// Runs the sidecar of the backup agents with a token of the cluster, against the sandbox's STS and the role that Terraform has
+/// created.
 pub(crate) async fn assert_backup_agents_get_a_session(tree: &Tree, resources: &[Json], settings: &Json) {
     for program in ["aws", "jq"] {
         Command::new(program).arg("--version").output().await.unwrap_or_else(|error| panic!("{program} is missing: {error}"));

@@ -63,7 +63,8 @@ impl TreeCopy {
         self.workspace.start(&arguments).unwrap().finish(LIMIT).await.unwrap()
     }
 
-    /// Removes `prevent_destroy` from the modules that have it. Terraform before 1.14 could not delete the resources of their tests otherwise.
+    /// Removes `prevent_destroy` from the modules that have it. Terraform before 1.14 could not delete the resources of their
+    /// tests otherwise.
     pub(crate) fn allow_destroy(&self) {
         for (module, resources) in
             [("state-backend", ["aws_kms_key", "aws_s3_bucket"].as_slice()), ("dns", &["aws_route53_zone"])]
@@ -239,7 +240,8 @@ fn name(path: &Path) -> String {
     path.file_name().unwrap().to_str().unwrap().to_owned()
 }
 
-/// Whether a file belongs to a user's account: states, lock files and other hidden ones, backends, overrides, values and credentials.
+/// Whether a file belongs to a user's account: states, lock files and other hidden ones, backends, overrides, values and
+/// credentials.
 fn is_users(name: &str) -> bool {
     let parts = [".tfstate", ".tfplan", ".auto.tfvars", "override.tf"];
     [".", "backend.tf", "kubeconfig", "talosconfig"].iter().any(|start| name.starts_with(start))

@@ -1,13 +1,13 @@
-// Command crd-oracle validates custom resources with the code of an API server, as when they are created: it removes nulls that are not
-// allowed, applies defaults, and then checks the structural schema, list types and CEL rules.
+// Command crd-oracle validates custom resources with the code of an API server, as when they are created: it removes nulls that
+// are not allowed, applies defaults, and then checks the structural schema, list types and CEL rules.
 //
 // It reads one JSON request per line from standard input and writes one JSON response per line to standard output:
 //
 //	{"crd": {a CustomResourceDefinition}, "objects": [{an object of its kind}, …]}
 //
 // Without `crd`, a request uses the definition of the previous one. A response is
-// {"objects": [{"rules": […], "schema": […], "unknown": […], "defaulted": {…}}, …]}, or {"error": "…"} if the definition is invalid.
-// `rules` are the violations of x-kubernetes-validations, and `schema` those of the rest of the schema, both in the form
+// {"objects": [{"rules": […], "schema": […], "unknown": […], "defaulted": {…}}, …]}, or {"error": "…"} if the definition is
+// invalid. `rules` are the violations of x-kubernetes-validations, and `schema` those of the rest of the schema, both in the form
 // {"path": "spec.x[0]", "message": "…"}. `unknown` are fields that the schema does not contain.
 package main
 

@@ -65,7 +65,8 @@ func (c *cluster) programGateway(gateway object) error {
 	return err
 }
 
-// resolveRoute returns an error while a listener or a backend of a route is missing. Flux does not wait for that, but the test does.
+// resolveRoute returns an error while a listener or a backend of a route is missing. Flux does not wait for that, but the test
+// does.
 func (c *cluster) resolveRoute(route object) (err error) {
 	for _, parent := range route.list("spec", "parentRefs") {
 		namespace := cmp.Or(parent.text("namespace"), route.namespace())

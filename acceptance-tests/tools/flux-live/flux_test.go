@@ -59,7 +59,8 @@ func (c *cluster) bootstrap() *source {
 	return s
 }
 
-// objectsOfInstance returns what flux-operator builds. The Deployments run nothing, but occupy the nodes and provide the controllers' flags.
+// objectsOfInstance returns what flux-operator builds. The Deployments run nothing, but occupy the nodes and provide the
+// controllers' flags.
 func (c *cluster) objectsOfInstance(instance object, s *source) []object {
 	kind := s.sync.text("kind")
 	spec := object{"interval": "1m", "url": s.url, "ref": object{"name": s.sync["ref"]}}
@@ -131,8 +132,8 @@ func (c *cluster) push(s *source) string {
 	return revision
 }
 
-// awaitReady waits until every Kustomization has applied a revision and is ready. A failed one is retried at once, instead of after its
-// `retryInterval`, and fails the test at the fourth failure.
+// awaitReady waits until every Kustomization has applied a revision and is ready. A failed one is retried at once, instead of
+// after its `retryInterval`, and fails the test at the fourth failure.
 func (c *cluster) awaitReady(revision string) {
 	c.t.Helper()
 	failures, requests := map[string]int{}, map[string]string{}

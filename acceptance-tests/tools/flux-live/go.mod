@@ -1,5 +1,5 @@
-// Builds the test of `cargo xtask test --suite flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`: some Go proxies lack a
-// module that only the tests of source-controller use.
+// Builds the test of `cargo xtask test --suite flux-live`, and the controllers that it runs. Update it with `go mod tidy -e`:
+// some Go proxies lack a module that only the tests of source-controller use.
 module inferadb.com/acceptance-tests/tools/flux-live
 
 go 1.26.6
@@ -431,7 +431,8 @@ replace github.com/opencontainers/go-digest => github.com/opencontainers/go-dige
 // Some Go proxies do not have this version, so source-controller gets v0.18.0.
 exclude github.com/fluxcd/pkg/artifact v0.18.3
 
-// Newer than in ../kubernetes/go.mod, or for CEL in kustomize-controller. With them, Go would compile all of Kubernetes' libraries again.
+// Newer than in ../kubernetes/go.mod, or for CEL in kustomize-controller. With them, Go would compile all of Kubernetes'
+// libraries again.
 exclude (
 	cel.dev/expr v0.25.2
 	github.com/antlr4-go/antlr/v4 v4.13.1

@@ -142,7 +142,8 @@ func (c *cluster) installRelease(release object, name, version string, valuesFro
 	}
 }
 
-// copyChart moves `crds` into a subchart. Helm does not store those in the release's Secret, which has no room for Kyverno's definitions.
+// copyChart moves `crds` into a subchart. Helm does not store those in the release's Secret, which has no room for Kyverno's
+// definitions.
 func copyChart(chart, directory string) string {
 	copied := filepath.Join(directory, "chart")
 	check(os.RemoveAll(copied))

@@ -1,5 +1,5 @@
-// Package live lets Flux reconcile clusters of flux/ on a real control plane. Start with TestClusters. docs/testing-the-gitops-tree.md lists
-// what is real and what is a stand-in.
+// Package live lets Flux reconcile clusters of flux/ on a real control plane. Start with TestClusters.
+// docs/testing-the-gitops-tree.md lists what is real and what is a stand-in.
 package live
 
 import (
@@ -88,7 +88,8 @@ func (c *cluster) testConvergence(*source) {
 	c.awaitReady("") // a Secret that arrives late can start another reconciliation
 }
 
-// testSecondReconciliation finds fields that Flux and another controller both set. One manual change shows that changes are noticed.
+// testSecondReconciliation finds fields that Flux and another controller both set. One manual change shows that changes are
+// noticed.
 func (c *cluster) testSecondReconciliation(*source) {
 	before := len(read(c.log("kustomize-controller")))
 	drift := object{"metadata": object{"labels": object{"pod-security.kubernetes.io/enforce-version": nil, "pod-security.kubernetes.io/warn": nil}}}
@@ -135,7 +136,8 @@ func (c *cluster) testSecondReconciliation(*source) {
 	}
 }
 
-// testBrokenCommit shows that this test notices and explains a fault, and that the fix need not wait for the health check's timeout.
+// testBrokenCommit shows that this test notices and explains a fault, and that the fix need not wait for the health check's
+// timeout.
 func (c *cluster) testBrokenCommit(s *source) {
 	overlay := "flux/apps/" + c.settings.text("ENVIRONMENT")
 	file := filepath.Join(s.dir, overlay, "broken.yaml")

@@ -29,7 +29,8 @@ var (
 	reservedOnControlPlane = resources{50 + 200 + 50 + 10, 512 + 100 + 512 + 256 + 64}
 )
 
-// startNodes registers the nodes of the environment's terraform.tfvars, and lets KWOK play them. Autoscaled pools have their minimum size.
+// startNodes registers the nodes of the environment's terraform.tfvars, and lets KWOK play them. Autoscaled pools have their
+// minimum size.
 func (c *cluster) startNodes(talos machineConfig) {
 	variables := readVariables(read(*repository, "terraform/environments", c.settings.text("ENVIRONMENT"), "terraform.tfvars"))
 	controlPlane := merged(variables.at("control_plane"), object{"labels": object{controlPlaneRole: ""}})
@@ -102,7 +103,8 @@ func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes [
 	return nodes
 }
 
-// machineType resolves an alias with the table in the provider's documentation. On Docker, the size is the limit of the node's container.
+// machineType resolves an alias with the table in the provider's documentation. On Docker, the size is the limit of the node's
+// container.
 func (c *cluster) machineType(name string) (string, resources) {
 	row := regexp.MustCompile("(?m)^\\| `" + regexp.QuoteMeta(name) + "` \\| `(.+)` \\| `(.+)` \\|$")
 	if cells := row.FindStringSubmatch(read(*repository, "docs/index.md")); cells != nil {

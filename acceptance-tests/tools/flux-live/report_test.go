@@ -33,7 +33,8 @@ func (r *report) note(standIn, what string) {
 	}
 }
 
-// setProblem records a stand-in's result for an object, and returns whether it has changed. Several stand-ins can report on one object.
+// setProblem records a stand-in's result for an object, and returns whether it has changed. Several stand-ins can report on one
+// object.
 func (r *report) setProblem(standIn int64, o object, err error) (changed bool) {
 	r.lock.Lock()
 	defer r.lock.Unlock()

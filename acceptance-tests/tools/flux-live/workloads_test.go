@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// workloadsRun returns an error for each workload that lacks pods, and for each pod that does not run. Flux does not wait for all of them.
+// workloadsRun returns an error for each workload that lacks pods, and for each pod that does not run. Flux does not wait for all
+// of them.
 func (c *cluster) workloadsRun() (err error) {
 	for _, kind := range []string{"Deployment.apps", "ReplicaSet.apps", "DaemonSet.apps", "StatefulSet.apps", "Job.batch"} {
 		for _, workload := range c.list(kind) {

@@ -9,8 +9,8 @@ import (
 	"github.com/fluxcd/pkg/sourceignore"
 )
 
-// copyArtifact copies the files that source-controller would include in an artifact. It leaves out files that match a .sourceignore
-// file, the source's `spec.ignore`, or, without any of these, the default patterns.
+// copyArtifact copies the files that source-controller would include in an artifact. It leaves out files that match a
+// .sourceignore file, the source's `spec.ignore`, or, without any of these, the default patterns.
 func copyArtifact(from, ignore, to string) error {
 	from, err := filepath.Abs(from)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
-// newCluster returns a client for a cluster that contains only the ConfigMaps and Secrets among the objects. A build reads nothing else.
-// Of two objects with the same name, it contains the last one.
+// newCluster returns a client for a cluster that contains only the ConfigMaps and Secrets among the objects. A build reads
+// nothing else. Of two objects with the same name, it contains the last one.
 func newCluster(objects []*unstructured.Unstructured) (client.Client, error) {
 	configs := map[client.ObjectKey]map[string]client.Object{}
 	for _, object := range objects {

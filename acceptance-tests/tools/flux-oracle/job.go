@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// A kustomizationBuild builds one Flux Kustomization with the same steps as kustomize-controller v1.9. It does not decrypt Secrets, since
-// that code is internal to the controller.
+// A kustomizationBuild builds one Flux Kustomization with the same steps as kustomize-controller v1.9. It does not decrypt
+// Secrets, since that code is internal to the controller.
 type kustomizationBuild struct {
 	source        string
 	ignore        string

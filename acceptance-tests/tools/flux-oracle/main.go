@@ -1,20 +1,22 @@
 // Command flux-oracle builds Flux Kustomizations and composes the values of HelmReleases with the code of Flux 2.9's controllers.
 //
-// Without arguments, it reads one JSON request per line from standard input and writes one JSON response per line to standard output:
+// Without arguments, it reads one JSON request per line from standard input and writes one JSON response per line to standard
+// output:
 //
 //	{"id": "any", "source": "/checkout", "ignore": "spec.ignore of the source",
 //	 "kustomization": "the Flux Kustomization, YAML in a string or a JSON object",
 //	 "objects": "ConfigMaps and Secrets of the cluster, YAML in a string or a JSON list of objects",
 //	 "strict": true}
 //
-// Only `source` and `kustomization` are required. A response is {"id": "any", "objects": [...]}, with the objects in the order of the
-// build, or {"id": "any", "error": "..."}. The source is copied, not modified.
+// Only `source` and `kustomization` are required. A response is {"id": "any", "objects": [...]}, with the objects in the order of
+// the build, or {"id": "any", "error": "..."}. The source is copied, not modified.
 //
 // A request with a HelmRelease returns its composed values:
 //
 //	{"id": "any", "release": "the HelmRelease", "objects": "as above"}
 //
-// The response is {"id": "any", "values": {...}, "integers": ["/path", ...]}, with the paths of all numbers that are integers, not floats.
+// The response is {"id": "any", "values": {...}, "integers": ["/path", ...]}, with the paths of all numbers that are integers,
+// not floats.
 //
 // A request with a template of a ResourceSet returns the text that it gives:
 //
@@ -22,8 +24,9 @@
 //
 // The response is {"id": "any", "text": "name: blue"}.
 //
-// `flux-oracle walk REPOSITORY [CLUSTER…]` builds whole clusters, starting with the FluxInstance in flux/clusters/CLUSTER. It prints the
-// number of objects of each Kustomization, or with `-objects` the objects as JSON lines. It fails if a Kustomization does not build.
+// `flux-oracle walk REPOSITORY [CLUSTER…]` builds whole clusters, starting with the FluxInstance in flux/clusters/CLUSTER. It
+// prints the number of objects of each Kustomization, or with `-objects` the objects as JSON lines. It fails if a Kustomization
+// does not build.
 //
 // `flux-oracle merged-lists` prints flux/plugins/inferadb/src/render/merged_lists.json.
 package main

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// renderTemplate executes a template as Flux Operator executes those of a ResourceSet: with Go's library, the functions of slim-sprig, and
-// a few of its own.
+// renderTemplate executes a template as Flux Operator executes those of a ResourceSet: with Go's library, the functions of
+// slim-sprig, and a few of its own.
 func renderTemplate(request request) (rendered string, err error) {
 	// Functions of slim-sprig panic if their arguments are wrong.
 	defer func() {

@@ -22,8 +22,8 @@ type release struct {
 	} `json:"spec"`
 }
 
-// composeValues returns the values of a HelmRelease as helm-controller v1.6 composes them, and the paths of integers in them. Templates print
-// integers and floats differently.
+// composeValues returns the values of a HelmRelease as helm-controller v1.6 composes them, and the paths of integers in them.
+// Templates print integers and floats differently.
 func composeValues(ctx context.Context, request request) (map[string]any, []string, error) {
 	object, err := readObject(request.Release)
 	if err != nil {

@@ -45,8 +45,8 @@ func walkRepository(ctx context.Context, repository string, clusters []string, o
 	return errors.Join(failures...)
 }
 
-// A clusterWalk builds the root Kustomization of a cluster, and then all Kustomizations that builds contain. Each build can use the
-// ConfigMaps and Secrets of earlier ones.
+// A clusterWalk builds the root Kustomization of a cluster, and then all Kustomizations that builds contain. Each build can use
+// the ConfigMaps and Secrets of earlier ones.
 type clusterWalk struct {
 	source       string
 	cluster      string

@@ -119,7 +119,8 @@ func installGeneratedPolicies(t *testing.T, client kubernetes.Interface, policie
 	}
 }
 
-// installUnreachableWebhook registers a webhook with the policy's rules and conditions, as Kyverno does once the policy refuses pods.
+// installUnreachableWebhook registers a webhook with the policy's rules and conditions, as Kyverno does once the policy refuses
+// pods.
 func installUnreachableWebhook(t *testing.T, client kubernetes.Interface, built object) {
 	var policy policiesv1beta1.ImageValidatingPolicy
 	require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(built.Object, &policy))

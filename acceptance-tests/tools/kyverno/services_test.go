@@ -28,7 +28,8 @@ import (
 	tuf "github.com/theupdateframework/go-tuf"
 )
 
-// services play ghcr.io and Sigstore's TUF repository on loopback. Kyverno reaches them through a proxy, so the policy keeps its host names.
+// services play ghcr.io and Sigstore's TUF repository on loopback. Kyverno reaches them through a proxy, so the policy keeps its
+// host names.
 type services struct {
 	sigstore  *sigstore
 	tufRoot   []byte

@@ -138,7 +138,8 @@ require (
 	sigs.k8s.io/yaml v1.6.0 // indirect
 )
 
-// Cilium asks for slightly newer libraries than the other tools use. With them, Go would compile Kubernetes' client a second time (ADR 0027).
+// Cilium asks for slightly newer libraries than the other tools use. With them, Go would compile Kubernetes' client a second time
+// (ADR 0027).
 exclude (
 	github.com/fsnotify/fsnotify v1.10.0
 	github.com/fsnotify/fsnotify v1.10.1

@@ -11,11 +11,11 @@
 //	{"name": NAME, "entity": "world"}
 //	{"name": NAME, "address": "10.20.0.1"}
 //
-// A response is {"allowed": [true, …]}, with one value for each connection, or {"error": "…"}. A connection is allowed if the egress policy of
-// its source and the ingress policy of its destination allow it. Only pods have policies.
+// A response is {"allowed": [true, …]}, with one value for each connection, or {"error": "…"}. A connection is allowed if the
+// egress policy of its source and the ingress policy of its destination allow it. Only pods have policies.
 //
-// If a request has {"scan": [{"port": 443, "protocol": "TCP"}, …]}, the response also has {"open": [{a connection}, …]}: all allowed
-// connections on these ports from or to a pod.
+// If a request has {"scan": [{"port": 443, "protocol": "TCP"}, …]}, the response also has {"open": [{a connection}, …]}: all
+// allowed connections on these ports from or to a pod.
 package main
 
 import (

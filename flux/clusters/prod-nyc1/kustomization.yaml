@@ -9,8 +9,8 @@ resources:
   - database.yaml
   - apps.yaml
   - operations.yaml
-# kustomize replaces these values, not Flux: Flux substitutes from the ConfigMap in the cluster, so a commit that adds a setting and
-# uses it here could never be applied.
+# kustomize replaces these values, not Flux: Flux substitutes from the ConfigMap in the cluster, so a commit that adds a setting
+# and uses it here could never be applied.
 replacements:
   - source:
       kind: ConfigMap

@@ -23,7 +23,8 @@ spec:
       name: inferadb-fdb
       namespace: inferadb
   healthCheckExprs:
-    # It has no conditions. Do not wait for `generations.reconciled`: during an upgrade, the operator waits for the clients in `apps`.
+    # It has no conditions. Do not wait for `generations.reconciled`: during an upgrade, the operator waits for the clients in
+    # `apps`.
     - apiVersion: apps.foundationdb.org/v1beta2
       kind: FoundationDBCluster
       current: has(status.health) && has(status.health.available) && status.health.available

@@ -1,4 +1,5 @@
-# Monitors, and the credentials for alerts, snapshots and Tailscale. Nothing depends on it, so a missing secret blocks nothing else.
+# Monitors, and the credentials for alerts, snapshots and Tailscale. Nothing depends on it, so a missing secret blocks nothing
+# else.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

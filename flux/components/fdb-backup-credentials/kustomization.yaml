@@ -4,7 +4,8 @@ kind: Component
 resources:
   - service-account.yaml
   - pod.yaml
-# Copies each part of pod.yaml into the pod templates. A patch would replace the lists of a custom resource instead of merging them.
+# Copies each part of pod.yaml into the pod templates. A patch would replace the lists of a custom resource instead of merging
+# them.
 replacements:
   - source: {kind: PodTemplate, name: backup-credentials, fieldPath: "template.metadata.labels.[inferadb.com/iam-role]"}
     targets:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Keeps FILE while the region's gate is open. Without an answer, the last one counts: a new pod waits, and a serving pod keeps serving.
-# Usage: follow-gate.sh URL FILE
+# Keeps FILE while the region's gate is open. Without an answer, the last one counts: a new pod waits, and a serving pod keeps
+# serving. Usage: follow-gate.sh URL FILE
 set -euo pipefail
 
 while true; do

@@ -19,7 +19,8 @@ spec:
             inferadb.com/pool: database
           tolerations:
             - { key: dedicated, value: database, effect: NoSchedule }
-          # Cordoned nodes count too, so a drained pod waits for its node. Every node must keep a process that can be a coordinator.
+          # Cordoned nodes count too, so a drained pod waits for its node. Every node must keep a process that can be a
+          # coordinator.
           topologySpreadConstraints:
             - topologyKey: topology.kubernetes.io/zone
               maxSkew: 1

@@ -1,4 +1,5 @@
-# Tells clients whether another region serves the public name. If so, their pods are unready, regardless of DATABASE_ROLE: ../README.md
+# Tells clients whether another region serves the public name. If so, their pods are unready, regardless of DATABASE_ROLE:
+# ../README.md
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,5 @@
-# Serves the cluster file for standbys, and the database's status as metrics. The operator has no metrics of backups and replication.
+# Serves the cluster file for standbys, and the database's status as metrics. The operator has no metrics of backups and
+# replication.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Compares a copy with a database that keeps changing. Sample the original before and after the copy's point in time: what is the same in
-# both samples must be in the copy. Keys and values never reach the log.
+# Compares a copy with a database that keeps changing. Sample the original before and after the copy's point in time: what is the
+# same in both samples must be in the copy. Keys and values never reach the log.
 export LC_ALL=C
 
 # Writes the first LIMIT keys and values of each one-byte prefix. Locked databases can be sampled too.

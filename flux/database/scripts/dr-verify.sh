@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Checks that a running replication delivers a new commit, and that the standby has the source's data. It writes one key into the source,
-# and clears it again.
-# Usage: dr-verify.sh SOURCE_FILE DESTINATION_FILE
+# Checks that a running replication delivers a new commit, and that the standby has the source's data. It writes one key into the
+# source, and clears it again. Usage: dr-verify.sh SOURCE_FILE DESTINATION_FILE
 set -euo pipefail
 # shellcheck source=flux/database/scripts/compare.sh
 source "$(dirname "$0")/compare.sh"

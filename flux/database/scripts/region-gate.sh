@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Writes `open` or `closed` into DIRECTORY/state. The gate is closed while another region answers the public health check: that region has
-# been promoted, even if this one has not fetched the commit yet. Without the internet, the state stays as it is, or missing.
-# Usage: region-gate.sh DIRECTORY
+# Writes `open` or `closed` into DIRECTORY/state. The gate is closed while another region answers the public health check: that
+# region has been promoted, even if this one has not fetched the commit yet. Without the internet, the state stays as it is, or
+# missing. Usage: region-gate.sh DIRECTORY
 set -euo pipefail
 directory=$1
 

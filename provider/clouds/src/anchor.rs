@@ -37,7 +37,8 @@ impl fmt::Display for OwnershipId {
 /// Kind of resource that an anchor belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ResourceKind {
-    /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress load balancer in an existing network.
+    /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress load balancer in an existing
+    /// network.
     Region,
     /// A cluster. Its anchor is the nodes' security group on AWS, and a volume on Docker.
     Cluster,

@@ -36,7 +36,8 @@ pub trait ClusterApi: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Allows these public addresses of nodes or NAT gateways, and no others, to reach the Kubernetes API through the load balancer.
+    /// Allows these public addresses of nodes or NAT gateways, and no others, to reach the Kubernetes API through the load
+    /// balancer.
     ///
     /// They are not part of [`ClusterState::kubernetes_api_allowed_cidrs`]. Clouds whose nodes reach the load balancer privately
     /// have nothing to do.
@@ -106,7 +107,8 @@ pub struct ClusterState {
 }
 
 impl ClusterState {
-    /// Returns [`ClusterState::tags`] without the tag of the integration. Only a state knows whether the user has configured that one too.
+    /// Returns [`ClusterState::tags`] without the tag of the integration. Only a state knows whether the user has configured that
+    /// one too.
     pub fn user_tags(&self) -> BTreeMap<String, String> {
         let mut tags = self.tags.clone();
         tags.retain(|key, _| self.integration.as_ref().is_none_or(|integration| integration.cluster_tag != *key));

@@ -47,8 +47,8 @@ pub trait GroupApi: Send + Sync {
         Ok(None)
     }
 
-    /// Takes running machines out of a group. They become [`Groups::detached`], and the caller terminates them. Skips machines that have left
-    /// the group in the meantime.
+    /// Takes running machines out of a group. They become [`Groups::detached`], and the caller terminates them. Skips machines
+    /// that have left the group in the meantime.
     async fn detach_machines(&self, group: &Group, machine_ids: &[String], replacement: Replacement) -> Result<()> {
         let _ = (group, machine_ids, replacement);
         Err(unsupported())
@@ -138,7 +138,8 @@ pub struct Groups {
     pub groups: Vec<Group>,
     /// Machines that [`GroupApi::detach_machines`] has taken out of their group, and that still exist.
     pub detached: Vec<GroupMachine>,
-    /// Private addresses of all existing machines that come from a group, also of copies and of those that someone else has detached.
+    /// Private addresses of all existing machines that come from a group, also of copies and of those that someone else has
+    /// detached.
     pub addresses: BTreeSet<Ipv4Addr>,
 }
 

@@ -7,7 +7,8 @@ use crate::{ClusterRef, Error, MachineRole, Result, Scope};
 /// Reads and records what belongs to clusters that use their cloud. [`crate::ClusterApi::apply_cluster`] creates it.
 #[async_trait]
 pub trait IntegrationApi: Send + Sync {
-    /// Records the issuer that a running cluster had before it got a [`crate::TokenIssuer`]. From then on, the integration cannot be removed.
+    /// Records the issuer that a running cluster had before it got a [`crate::TokenIssuer`]. From then on, the integration cannot
+    /// be removed.
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
         let _ = (cluster, url);
         Err(Error::Unsupported { feature: "cloud integration".to_owned(), message: "this cloud has no controllers".to_owned() })
@@ -25,8 +26,8 @@ pub trait IntegrationApi: Send + Sync {
 pub struct CloudController {
     /// Name of its DaemonSet in the namespace `kube-system`.
     pub name: &'static str,
-    /// Returns its Kubernetes objects in YAML, for a cluster ID and a minor version of Kubernetes such as 36. `None` if it has no release for
-    /// that version.
+    /// Returns its Kubernetes objects in YAML, for a cluster ID and a minor version of Kubernetes such as 36. `None` if it has no
+    /// release for that version.
     pub manifest: fn(&str, u16) -> Option<String>,
     /// Returns the ID by which controllers know the cluster with this name.
     pub cluster_id: fn(&Scope, &str) -> String,

@@ -1,10 +1,12 @@
 //! One interface to several clouds.
 //!
-//! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be repeated after an interruption.
-//! Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`] and [`docker`] have only what is known without a
-//! connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are for the implementations.
+//! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be repeated after an
+//! interruption. Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`] and [`docker`] have only what is known
+//! without a connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are for the
+//! implementations.
 //!
-//! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with the user data that it is given.
+//! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with the user data that it is
+//! given.
 
 mod anchor;
 mod apply_context;

@@ -49,7 +49,8 @@ pub trait MachineApi: Send + Sync {
     /// Leaves out copies, which [`crate::ClusterState::copies`] lists.
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>>;
 
-    /// Returns the IDs of running machines that the cloud reports as unhealthy, and since when. Empty on clouds that do not check it.
+    /// Returns the IDs of running machines that the cloud reports as unhealthy, and since when. Empty on clouds that do not check
+    /// it.
     async fn impaired_machines(&self) -> Result<BTreeMap<String, SystemTime>> {
         Ok(BTreeMap::new())
     }
@@ -175,8 +176,8 @@ pub struct MachineSpec {
     pub bundle_fingerprint: String,
     /// Hop limit of the metadata service: 1, or 2 if pods may use the instance profile.
     pub metadata_hop_limit: u8,
-    /// Name of the instance profile, in clusters with an integration. Such a machine also gets the tag and the hostname by which the cloud
-    /// controller manager finds it.
+    /// Name of the instance profile, in clusters with an integration. Such a machine also gets the tag and the hostname by which
+    /// the cloud controller manager finds it.
     pub instance_profile: Option<String>,
     /// The user's tags, set on every object besides the provider's own.
     pub tags: BTreeMap<String, String>,
@@ -232,8 +233,8 @@ pub struct Machine {
     pub private_ip: Option<Ipv4Addr>,
     /// Public IP address.
     pub public_ip: Option<Ipv4Addr>,
-    /// Address of the Talos API, unless it is port 50000 of the public or private address: `HOST:PORT`, or `HOST/NODE` if the node at `HOST`
-    /// forwards calls to the address `NODE`.
+    /// Address of the Talos API, unless it is port 50000 of the public or private address: `HOST:PORT`, or `HOST/NODE` if the
+    /// node at `HOST` forwards calls to the address `NODE`.
     pub talos_address: Option<String>,
     /// Image that the machine was created from.
     pub image_id: String,

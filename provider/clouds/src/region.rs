@@ -17,8 +17,8 @@ pub trait RegionApi: Send + Sync {
     /// Lists ID and CIDR block of every network in this cloud region, whoever created it, to check for overlaps.
     async fn networks(&self) -> Result<Vec<(String, Ipv4Net)>>;
 
-    /// Checks whether a new region can use an existing network. [`crate::Capabilities::existing_networks`] says whether the cloud supports
-    /// this.
+    /// Checks whether a new region can use an existing network. [`crate::Capabilities::existing_networks`] says whether the cloud
+    /// supports this.
     async fn check_network(&self, network: &ExistingNetwork, topology: Topology) -> Result<NetworkCheck> {
         let _ = topology;
         Err(existing_network_unsupported(&network.id))
@@ -215,7 +215,8 @@ pub struct RegionState {
     pub topology: Topology,
     /// One subnet for machines per zone, sorted by zone.
     pub subnets: Vec<Subnet>,
-    /// Subnets for public load balancers in a private region, sorted by zone. In a public one, they use the subnets of the machines.
+    /// Subnets for public load balancers in a private region, sorted by zone. In a public one, they use the subnets of the
+    /// machines.
     pub public_subnets: Vec<Subnet>,
     /// Whether a private region has one NAT gateway for all zones.
     pub single_nat_gateway: bool,

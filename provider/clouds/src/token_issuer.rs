@@ -1,4 +1,5 @@
-//! Token issuers: public documents with which a cloud verifies the service-account tokens of a cluster, so that its pods can assume roles.
+//! Token issuers: public documents with which a cloud verifies the service-account tokens of a cluster, so that its pods can
+//! assume roles.
 
 use std::collections::BTreeMap;
 
@@ -60,7 +61,8 @@ pub fn issuer_documents(url: &str, keys: &str) -> BTreeMap<String, String> {
         "response_types_supported": ["id_token"],
         "subject_types_supported": ["public"],
         "id_token_signing_alg_values_supported": ["RS256"],
-        // Optional in OpenID Connect, but not for AWS (IAM user guide, "Create an OpenID Connect (OIDC) identity provider in IAM").
+        // Optional in OpenID Connect, but not for AWS (IAM user guide, "Create an OpenID Connect (OIDC) identity provider in
+        // IAM").
         "claims_supported": ["aud", "iat", "iss", "sub"],
     });
     BTreeMap::from([(DISCOVERY.to_owned(), discovery.to_string()), (KEYS.to_owned(), keys.to_owned())])

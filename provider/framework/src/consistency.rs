@@ -1,5 +1,5 @@
-//! Checks plans and results against Terraform's rules. Terraform checks them too, but its errors do not show the attribute's line in
-//! the configuration.
+//! Checks plans and results against Terraform's rules. Terraform checks them too, but its errors do not show the attribute's line
+//! in the configuration.
 //!
 //! The rules are those of `AssertPlanValid` and `AssertObjectCompatible` in Terraform's package `objchange`.
 
@@ -127,7 +127,8 @@ impl Violations {
                     self.check_block_against_config(block, prior.get(label), config, planned, &path.clone().element(label));
                 }
             }
-            // Planned set elements cannot be matched to configured ones. Like Terraform, only check that no block is unknown as a whole.
+            // Planned set elements cannot be matched to configured ones. Like Terraform, only check that no block is unknown as a
+            // whole.
             (Nesting::Set, Cty::List(_), Cty::List(planned)) => {
                 if planned.iter().any(Cty::is_unknown) {
                     self.add(path, "has a block that is unknown as a whole");

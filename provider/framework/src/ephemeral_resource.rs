@@ -16,8 +16,8 @@ pub type OpenResult<R> = Result<(<R as EphemeralResource>::Model, Lease<<R as Ep
 /// An ephemeral resource: data that exists only during a run, such as a short-lived password. Terraform stores it neither in the
 /// state nor in a plan. Methods can be `async fn`.
 ///
-/// Each plan and each apply opens the resource and closes it after the last use. If a configured value is unknown in the plan, only
-/// the apply opens it.
+/// Each plan and each apply opens the resource and closes it after the last use. If a configured value is unknown in the plan,
+/// only the apply opens it.
 pub trait EphemeralResource: Send + Sync + 'static {
     /// Name of the type without the provider's prefix.
     const NAME: &'static str;

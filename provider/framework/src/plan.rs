@@ -72,8 +72,8 @@ fn propose_nested(nested: &NestedBlock, prior: &Cty, config: &Cty, new_computed:
 
 /// Returns the paths of changes that replace the resource.
 ///
-/// `requires_replace` on an attribute applies if its value changes in a block that exists before and after. `requires_replace` on a
-/// nested block applies if a block is added or removed.
+/// `requires_replace` on an attribute applies if its value changes in a block that exists before and after. `requires_replace` on
+/// a nested block applies if a block is added or removed.
 pub(crate) fn requires_replace(block: &Block, prior: &Cty, planned: &Cty) -> Vec<Path> {
     let mut paths = Vec::new();
     collect_requires_replace(block, prior, planned, &Path::root(), &mut paths);

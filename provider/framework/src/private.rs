@@ -1,7 +1,7 @@
 //! The format of private data, which Terraform stores for the provider without interpreting it.
 //!
-//! In a state it is `{"private": …}`. In a plan it is `{"private": …, "planned": …}`. The plan repeats `private`, because an apply
-//! receives the plan's data, not the state's. A placeholder plan has `{"private": …, "errors": …}`: see `erased::resource`.
+//! In a state it is `{"private": …}`. In a plan it is `{"private": …, "planned": …}`. The plan repeats `private`, because an
+//! apply receives the plan's data, not the state's. A placeholder plan has `{"private": …, "errors": …}`: see `erased::resource`.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -36,8 +36,8 @@ struct Data<Private, Planned> {
     planned: Option<Planned>,
 }
 
-/// Distinguishes a stored `()`, which is encoded as null, from a missing field. If `T` does not accept null, null becomes `None`: earlier
-/// versions of this crate encoded `None` that way.
+/// Distinguishes a stored `()`, which is encoded as null, from a missing field. If `T` does not accept null, null becomes `None`:
+/// earlier versions of this crate encoded `None` that way.
 fn null_as_some_if_valid<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<Option<T>, D::Error> {
     let value = Option::<T>::deserialize(deserializer)?;
     Ok(value.or_else(|| serde_json::from_value(Json::Null).ok()))

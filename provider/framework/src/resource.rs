@@ -27,10 +27,11 @@ pub trait Resource: Send + Sync + 'static {
     const SCHEMA_VERSION: i64 = 0;
     /// Timeouts that apply if the configuration does not set its own.
     const TIMEOUTS: DefaultTimeouts;
-    /// Whether the next apply resumes an incomplete create. This only changes the advice after an interrupt, a panic or a timeout.
+    /// Whether the next apply resumes an incomplete create. This only changes the advice after an interrupt, a panic or a
+    /// timeout.
     ///
-    /// Terraform taints an incomplete resource, so the next apply calls [`Resource::delete`] and then [`Resource::create`]. To resume,
-    /// `delete` must keep the incomplete resource, and `create` must finish it.
+    /// Terraform taints an incomplete resource, so the next apply calls [`Resource::delete`] and then [`Resource::create`]. To
+    /// resume, `delete` must keep the incomplete resource, and `create` must finish it.
     const RESUMES_CREATE: bool = false;
 
     /// The provider's [`ProviderData`](crate::Provider::ProviderData).

@@ -82,7 +82,8 @@ impl<P: Provider> Service<P> {
         Ok(RequestContext { provider_data, stop: lock(&self.stop).clone(), type_name: type_name.to_owned() })
     }
 
-    /// In debug mode, replaces a cancelled `stop`, so that a Terraform command does not inherit the interrupt of the previous one.
+    /// In debug mode, replaces a cancelled `stop`, so that a Terraform command does not inherit the interrupt of the previous
+    /// one.
     fn reset_stop(&self) {
         let mut stop = lock(&self.stop);
         if self.lifetime == Lifetime::ManyCommands && stop.is_cancelled() {

@@ -6,8 +6,8 @@ use crate::value::Value;
 /// An unordered collection without duplicates. Unknown elements are kept even if they are equal, because their final
 /// values can differ.
 ///
-/// Modify a planned set with [`Set::iter_mut`] instead of rebuilding it. Two elements that look equal can differ after the apply if they
-/// *contain* unknown values. Decoding keeps both, but [`Set::insert`] and `collect` merge them.
+/// Modify a planned set with [`Set::iter_mut`] instead of rebuilding it. Two elements that look equal can differ after the apply
+/// if they *contain* unknown values. Decoding keeps both, but [`Set::insert`] and `collect` merge them.
 #[derive(Clone, Debug)]
 pub struct Set<T>(Vec<Value<T>>);
 

@@ -1,8 +1,9 @@
 //! Finds out which command Terraform runs.
 //!
-//! Before `terraform destroy` plans the destroy, it validates and plans every resource as usual. `-replace` likewise plans an update first.
-//! Terraform discards these plans, but an error in one of them still fails the command. The crate therefore turns such errors into
-//! warnings. Terraform's requests do not name the command, so this module reads the command line of the parent process.
+//! Before `terraform destroy` plans the destroy, it validates and plans every resource as usual. `-replace` likewise plans an
+//! update first. Terraform discards these plans, but an error in one of them still fails the command. The crate therefore turns
+//! such errors into warnings. Terraform's requests do not name the command, so this module reads the command line of the parent
+//! process.
 
 use std::env;
 use std::fs;

@@ -26,8 +26,8 @@ pub(crate) fn validate_config<M: BlockValue>(
     diagnostics
 }
 
-/// Reports required attributes that are null, and null elements of lists and sets. Terraform accepts both, for example from variables
-/// without a value. Null values in maps are not reported.
+/// Reports required attributes that are null, and null elements of lists and sets. Terraform accepts both, for example from
+/// variables without a value. Null values in maps are not reported.
 fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagnostics) {
     if !matches!(config, Cty::Map(_)) {
         return;

@@ -25,7 +25,8 @@ pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<B
     Ok(BackupModel { ownership_id: ownership_id.0.into(), ..state })
 }
 
-/// Reads the attributes of a backup store from the cloud, except for `ownership_id`. Returns `None` if the bucket no longer exists.
+/// Reads the attributes of a backup store from the cloud, except for `ownership_id`. Returns `None` if the bucket no longer
+/// exists.
 pub(super) async fn describe(
     provider: &ProviderData,
     id: &MemberId,
@@ -49,7 +50,8 @@ pub(super) fn missing(id: &MemberId, connection: &Connection) -> Diagnostic {
     ))
 }
 
-/// Returns a state with only the attributes that identify the backup store, and the defaults of those that the cloud does not store.
+/// Returns a state with only the attributes that identify the backup store, and the defaults of those that the cloud does not
+/// store.
 pub(super) fn new_state(id: &MemberId) -> BackupModel {
     BackupModel {
         name: id.name.as_str().into(),

@@ -11,7 +11,8 @@ use super::validators;
 /// only. On Docker, it is a container for tests, without versioning, encryption and TLS.
 ///
 /// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS, the Terraform module
-/// `workload-roles` in the InferaDB repository creates an IAM role for it. On Docker, an access key is in the container's environment variables.
+/// `workload-roles` in the InferaDB repository creates an IAM role for it. On Docker, an access key is in the container's
+/// environment variables.
 ///
 /// To delete old backups, run `fdbbackup expire`, which keeps everything that a restore needs. `retention_days` deletes objects
 /// by age alone.
@@ -76,9 +77,10 @@ pub(crate) struct BackupModel {
     /// Host name of the bucket's S3 endpoint.
     #[attr(computed)]
     pub(crate) host: Value<String>,
-    /// Backup URL for FoundationDB: `blobstore://@HOST/ENVIRONMENT-REGION?bucket=BUCKET&region=PROVIDER_REGION&secure_connection=1`.
-    /// FoundationDB reads the credentials for `@HOST` from its blob credentials file (`FDB_BLOB_CREDENTIALS`). The path is the
-    /// name of the backup. To store several backups in one bucket, change the path.
+    /// Backup URL for FoundationDB:
+    /// `blobstore://@HOST/ENVIRONMENT-REGION?bucket=BUCKET&region=PROVIDER_REGION&secure_connection=1`. FoundationDB reads the
+    /// credentials for `@HOST` from its blob credentials file (`FDB_BLOB_CREDENTIALS`). The path is the name of the backup. To
+    /// store several backups in one bucket, change the path.
     #[attr(computed)]
     pub(crate) url: Value<String>,
     /// Name of the replica bucket. Null without a `replica` block.
@@ -112,7 +114,8 @@ pub(crate) struct Replica {
     /// Name of the replica bucket. Defaults to the bucket's name with `-replica` at the end.
     #[attr(optional, computed, validate = validators::bucket)]
     pub(crate) name: Value<String>,
-    /// ARN of an IAM policy to use as the permissions boundary of `replication_role`. The policy must allow S3 to replicate objects.
+    /// ARN of an IAM policy to use as the permissions boundary of `replication_role`. The policy must allow S3 to replicate
+    /// objects.
     #[attr(optional, validate = arn::validate_policy)]
     pub(crate) permissions_boundary: Value<String>,
 }

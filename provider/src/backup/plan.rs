@@ -1,7 +1,7 @@
 //! Plans of `inferadb_fdb_backup`.
 //!
-//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and `replica` plans the replica. Checks
-//! pass while a value that they need is unknown. Terraform repeats them when it is known.
+//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and `replica` plans the replica.
+//! Checks pass while a value that they need is unknown. Terraform repeats them when it is known.
 
 mod cloud;
 mod config;

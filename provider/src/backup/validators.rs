@@ -7,8 +7,8 @@ type Validation = Result<(), String>;
 /// Maximum number of days. S3 allows more, but then it is probably a typo.
 const MAX_DAYS: i64 = 3650;
 
-/// Prefixes and suffixes of bucket names that S3 reserves (S3 user guide, "General purpose bucket naming rules"). It also reserves
-/// `.mrap`, which contains a dot.
+/// Prefixes and suffixes of bucket names that S3 reserves (S3 user guide, "General purpose bucket naming rules"). It also
+/// reserves `.mrap`, which contains a dot.
 const RESERVED_PREFIXES: &[&str] = &["xn--", "sthree-", "amzn-s3-demo-"];
 const RESERVED_SUFFIXES: &[&str] = &["-s3alias", "--ol-s3", "--x-s3", "--table-s3", "-an"];
 

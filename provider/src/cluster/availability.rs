@@ -19,13 +19,14 @@ pub(super) fn max_unavailable(plan: &ClusterModel, pool: &str) -> usize {
     configured.unwrap_or(1).max(1)
 }
 
-/// Returns whether Kubernetes reports the node of a machine as not ready. Without a CNI, no node is ready, and none counts as down.
+/// Returns whether Kubernetes reports the node of a machine as not ready. Without a CNI, no node is ready, and none counts as
+/// down.
 pub(super) fn is_down(machine: &Machine, nodes: &BTreeMap<String, Node>) -> bool {
     nodes.values().any(|node| node.ready) && kubernetes_node(machine, nodes).is_some_and(|node| !node.ready)
 }
 
-/// Waits until a worker can go down. Workers that are not ready for another reason count too. `changing` are the IDs of those that this apply has
-/// taken down itself. Returns at once for control-plane nodes, for which etcd decides.
+/// Waits until a worker can go down. Workers that are not ready for another reason count too. `changing` are the IDs of those
+/// that this apply has taken down itself. Returns at once for control-plane nodes, for which etcd decides.
 pub(super) async fn wait_for_capacity(
     cluster_context: &ClusterContext<'_>,
     operation: &Operation<'_>,

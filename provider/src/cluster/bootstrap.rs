@@ -54,8 +54,8 @@ pub(super) async fn bootstrap(
     Ok(())
 }
 
-/// Returns the address of the node that bootstraps etcd. It is tagged before the bootstrap, so that a later create chooses it again: a
-/// bootstrap of another node would create a second etcd cluster.
+/// Returns the address of the node that bootstraps etcd. It is tagged before the bootstrap, so that a later create chooses it
+/// again: a bootstrap of another node would create a second etcd cluster.
 async fn bootstrap_node(
     cluster_context: &ClusterContext<'_>,
     operation: &Operation<'_>,
@@ -92,8 +92,8 @@ async fn bootstrap_node(
     require_address(first)
 }
 
-/// Lets control-plane nodes join etcd again that have rebooted before they could vote. Returns whether there were any. They must not reboot again
-/// before [`wait_for_voters`].
+/// Lets control-plane nodes join etcd again that have rebooted before they could vote. Returns whether there were any. They must
+/// not reboot again before [`wait_for_voters`].
 pub(super) async fn rejoin_learners<'m>(
     cluster_context: &ClusterContext<'_>,
     machines: impl IntoIterator<Item = &'m Machine>,
@@ -137,8 +137,8 @@ pub(super) async fn configure_new_nodes(
     Ok(())
 }
 
-/// Applies the planned configs to all nodes of a role that booted with another one: without inline manifests, or with the patches of
-/// an interrupted create.
+/// Applies the planned configs to all nodes of a role that booted with another one: without inline manifests, or with the patches
+/// of an interrupted create.
 async fn apply_configs(
     cluster_context: &ClusterContext<'_>,
     operation: &Operation<'_>,
@@ -163,8 +163,8 @@ async fn apply_configs(
     Ok(())
 }
 
-/// Waits until all nodes run, all etcd members vote, the Kubernetes API responds and all nodes are registered and initialized. Also waits until they are
-/// `Ready` if the config installs a CNI.
+/// Waits until all nodes run, all etcd members vote, the Kubernetes API responds and all nodes are registered and initialized.
+/// Also waits until they are `Ready` if the config installs a CNI.
 pub(super) async fn wait_healthy(
     cluster_context: &ClusterContext<'_>,
     machines: &Machines,

@@ -133,8 +133,8 @@ pub(super) fn lifecycle_error(error: lifecycle::Error) -> Diagnostics {
     incomplete(&error, next_step)
 }
 
-/// Converts the error of a wait that ends before the timeout of the apply, so that a longer `timeouts` does not help. `next_step` is the advice
-/// after such a timeout.
+/// Converts the error of a wait that ends before the timeout of the apply, so that a longer `timeouts` does not help. `next_step`
+/// is the advice after such a timeout.
 pub(super) fn short_wait_error(error: lifecycle::Error, next_step: &str) -> Diagnostics {
     if matches!(error, lifecycle::Error::Timeout { .. }) {
         incomplete(&error, &format!(" {next_step}"))

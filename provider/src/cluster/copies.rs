@@ -1,8 +1,8 @@
 //! Machines that have the tags of a node but are another machine.
 //!
-//! The machine in the state is the node. Others that the provider has created are spares: an interrupted apply left them while it replaced
-//! the node, and the next apply uses or deletes them. Copies, such as restored backups, are reported and left alone: they are never adopted
-//! or deleted.
+//! The machine in the state is the node. Others that the provider has created are spares: an interrupted apply left them while it
+//! replaced the node, and the next apply uses or deletes them. Copies, such as restored backups, are reported and left alone:
+//! they are never adopted or deleted.
 
 use clouds::{ClusterState, Machine, MachineCopy};
 use tf_provider::{Diagnostic, Value};

@@ -24,8 +24,8 @@ pub(crate) struct ClusterData {
     /// `production/aws/us-east-1/nyc1/prod-nyc1`.
     #[attr(required, validate = ids::check_member)]
     id: Value<String>,
-    /// Health of the cluster by condition: `NodesReady`, `EtcdHealthy`, `ApiReachable`, `CertificatesValid` and `VersionsMatch`. Each
-    /// has a `status`, which is `True`, `False` or `Unknown`, and a `message`.
+    /// Health of the cluster by condition: `NodesReady`, `EtcdHealthy`, `ApiReachable`, `CertificatesValid` and `VersionsMatch`.
+    /// Each has a `status`, which is `True`, `False` or `Unknown`, and a `message`.
     #[attr(computed)]
     conditions: Value<BTreeMap<String, Value<Condition>>>,
     /// Name of the cluster.
@@ -82,10 +82,12 @@ pub(crate) struct ClusterData {
     /// CIDR blocks allowed to reach the Talos API.
     #[attr(computed)]
     talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the cluster.
+    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the
+    /// cluster.
     #[attr(computed)]
     security_group_id: Value<String>,
-    /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`. Null without `cloud_integration`.
+    /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`. Null without
+    /// `cloud_integration`.
     #[attr(computed)]
     cloud_cluster_id: Value<String>,
     /// URL of the issuer of service-account tokens. Null if pods cannot assume IAM roles.

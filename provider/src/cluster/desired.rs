@@ -48,8 +48,8 @@ impl DesiredNode {
         if self.is_control_plane() { "the control plane".to_owned() } else { format!("pool `{}`", self.pool) }
     }
 
-    /// Returns whether a machine can be this node. One with another machine type, or in a zone that is no longer configured, has to be
-    /// replaced.
+    /// Returns whether a machine can be this node. One with another machine type, or in a zone that is no longer configured, has
+    /// to be replaced.
     pub(super) fn fits(&self, cloud: ProviderType, machine_type: &str, zone: &str) -> bool {
         cloud.descriptor().machine_type(&self.machine_type) == machine_type
             && (self.zones.is_empty() || self.zones.iter().any(|other| other == zone))

@@ -1,12 +1,14 @@
 //! Enables `cloud_integration` on a running cluster, without reboots.
 //!
 //! 1. Every API server accepts tokens of the new issuer. Until here, the change can be reverted.
-//! 2. Every API server issues such tokens, and still accepts the previous ones. In one step, an API server would refuse the tokens of another,
-//!    and cut off the CNI (kubernetes/kops#13818).
-//! 3. Nodes get their provider IDs, and then the cloud controller manager starts. It deletes nodes that are not ready if it cannot find them.
+//! 2. Every API server issues such tokens, and still accepts the previous ones. In one step, an API server would refuse the
+//!    tokens of another, and cut off the CNI (kubernetes/kops#13818).
+//! 3. Nodes get their provider IDs, and then the cloud controller manager starts. It deletes nodes that are not ready if it
+//!    cannot find them.
 //! 4. The controller initializes the nodes, one at a time.
 //!
-//! What else changes in the machine configs follows in `rolling_update`. Each step looks at what the nodes run, so an interrupted apply resumes.
+//! What else changes in the machine configs follows in `rolling_update`. Each step looks at what the nodes run, so an interrupted
+//! apply resumes.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -27,8 +29,8 @@ use crate::diagnostics;
 /// How long to wait for control-plane nodes that do not respond.
 const UNRESPONSIVE_AFTER: Duration = Duration::from_mins(2);
 
-/// Does nothing if all nodes have the integration. On any cluster, initializes nodes that have no provider ID, such as those with an earlier name
-/// whose Node object was deleted.
+/// Does nothing if all nodes have the integration. On any cluster, initializes nodes that have no provider ID, such as those with
+/// an earlier name whose Node object was deleted.
 pub(super) async fn enable_integration(
     cluster_context: &ClusterContext<'_>,
     plan: &ClusterModel,
@@ -98,8 +100,8 @@ async fn switch_issuer(
     set_issuers(cluster_context, operation, &control_plane, (issuer, previous), |config| issues_with(config, issuer)).await
 }
 
-/// Restarts the API servers one at a time with an issuer and another accepted one, unless `is_done`. Waits for all of them, because an interrupted
-/// apply may have left one starting.
+/// Restarts the API servers one at a time with an issuer and another accepted one, unless `is_done`. Waits for all of them,
+/// because an interrupted apply may have left one starting.
 async fn set_issuers(
     cluster_context: &ClusterContext<'_>,
     operation: &Operation<'_>,

@@ -1,8 +1,8 @@
 //! Snapshots of etcd before changes that can break it.
 //!
-//! The objects of a cluster are in the folder `PREFIX/CLUSTER_ID/FINGERPRINT/`. The fingerprint is that of the cluster's secrets, which are in
-//! the same folder: a snapshot can only be restored with them. A cluster that is restored has the same secrets, so it continues the folder. A
-//! new cluster with the same name has others, so it never deletes the snapshots of the previous one.
+//! The objects of a cluster are in the folder `PREFIX/CLUSTER_ID/FINGERPRINT/`. The fingerprint is that of the cluster's secrets,
+//! which are in the same folder: a snapshot can only be restored with them. A cluster that is restored has the same secrets, so
+//! it continues the folder. A new cluster with the same name has others, so it never deletes the snapshots of the previous one.
 
 use clouds::aws::arn;
 use clouds::{Bucket, Cloud, Machine, MachineRole, Upload};
@@ -25,8 +25,8 @@ use crate::provider_data::ProviderData;
 pub(super) const SECRETS: &str = "secrets.yaml";
 const EXTENSION: &str = ".snapshot";
 
-/// Takes a snapshot if the apply upgrades Talos or Kubernetes, or removes control-plane nodes. Returns whether it has taken one. If it fails, no
-/// node may be changed.
+/// Takes a snapshot if the apply upgrades Talos or Kubernetes, or removes control-plane nodes. Returns whether it has taken one.
+/// If it fails, no node may be changed.
 pub(super) async fn take_before_changes(
     cluster_context: &ClusterContext<'_>,
     prior: &ClusterModel,
@@ -120,7 +120,8 @@ async fn take(
     Ok(())
 }
 
-/// Deletes old snapshots at the end of a successful apply. Otherwise, the retries of a failed upgrade would replace those from before it.
+/// Deletes old snapshots at the end of a successful apply. Otherwise, the retries of a failed upgrade would replace those from
+/// before it.
 pub(super) async fn delete_old(cluster_context: &ClusterContext<'_>, plan: &ClusterModel) {
     let Some(settings) = plan.etcd_snapshots.known() else { return };
     let id = plan.id.as_str().unwrap_or_default();
@@ -237,8 +238,8 @@ pub(super) fn snapshots_url(model: &ClusterModel) -> Option<String> {
     Some(format!("s3://{}/{}{}/", settings.bucket.as_str()?, prefix(settings), model.id.as_str()?))
 }
 
-/// Returns the name of a snapshot, such as `20261224T130511Z-v1.14.1.snapshot`. They are sorted by time. The Talos version says which versions can
-/// restore it.
+/// Returns the name of a snapshot, such as `20261224T130511Z-v1.14.1.snapshot`. They are sorted by time. The Talos version says
+/// which versions can restore it.
 fn snapshot_name(time: OffsetDateTime, talos_version: Option<String>) -> String {
     let (date, time) = (time.date(), time.time());
     let (year, month, day) = (date.year(), u8::from(date.month()), date.day());

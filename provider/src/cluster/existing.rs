@@ -39,7 +39,8 @@ impl ExistingCluster {
         Ok(Self { id, account_id: connection.account_id, anchor, state, machines, cloud })
     }
 
-    /// Reads the cluster's secrets from the user data of a control-plane node, or from a node with the credentials in `TALOSCONFIG`.
+    /// Reads the cluster's secrets from the user data of a control-plane node, or from a node with the credentials in
+    /// `TALOSCONFIG`.
     pub(crate) async fn secrets(&self) -> Result<SecretsBundle, Diagnostics> {
         import::read_secrets(&*self.cloud, &self.id, &self.machines).await
     }

@@ -38,7 +38,8 @@ pub(super) fn schematic_value(cloud: ProviderType, schematic: Option<&str>) -> V
 }
 
 impl ClusterModel {
-    /// Returns the schematic that all nodes must run, or `None` if they keep theirs: `image` decides it, or the cloud has no extensions.
+    /// Returns the schematic that all nodes must run, or `None` if they keep theirs: `image` decides it, or the cloud has no
+    /// extensions.
     pub(super) fn node_schematic(&self) -> Option<Value<String>> {
         let cloud = parse_region_id(&self.region_id).ok()?.cloud_region.provider_type;
         cloud.descriptor().talos_installer.as_ref()?;
@@ -67,7 +68,8 @@ impl Node {
 }
 
 impl RegionContext {
-    /// Creates the planned schematic, which is missing if the provider has used another Image Factory for the plan of the extensions.
+    /// Creates the planned schematic, which is missing if the provider has used another Image Factory for the plan of the
+    /// extensions.
     pub(super) async fn create_schematic(&self, plan: &ClusterModel) -> Result<(), Diagnostics> {
         let names = extension_names(&plan.extensions).unwrap_or_default();
         let Some(installer) = &self.region_id.cloud_region.descriptor().talos_installer else { return Ok(()) };
@@ -115,8 +117,8 @@ impl DiskImageSource for FactoryImage<'_> {
 }
 
 impl ClusterContext<'_> {
-    /// Returns the ID of the image with the planned extensions, or `None` if new nodes boot another one. The first call uploads it. Later ones
-    /// do not need the Image Factory.
+    /// Returns the ID of the image with the planned extensions, or `None` if new nodes boot another one. The first call uploads
+    /// it. Later ones do not need the Image Factory.
     pub(super) async fn image_with_extensions(
         &self,
         plan: &ClusterModel,
@@ -144,7 +146,8 @@ impl ClusterContext<'_> {
         Ok(Some(image.map_err(|error| diagnostics::apply_error(&summary, &error))?.id))
     }
 
-    /// Deletes images with extensions that no node has booted from. A failure does not matter, because the next apply tries it again.
+    /// Deletes images with extensions that no node has booted from. A failure does not matter, because the next apply tries it
+    /// again.
     pub(super) async fn delete_unused_images(&self) {
         if let Err(error) = self.cloud().delete_unused_images(&self.cluster_ref()).await {
             tracing::warn!(%error, "cannot delete images that no node uses");

@@ -13,8 +13,8 @@ use super::model::ClusterModel;
 use super::state::node_state;
 use super::{bootstrap, cloud_controller};
 
-/// Waits until new machines are healthy nodes of the cluster, and records them. A control-plane node counts once every member of etcd lists it as a
-/// voter. `all` includes the machines that they replace.
+/// Waits until new machines are healthy nodes of the cluster, and records them. A control-plane node counts once every member of
+/// etcd lists it as a voter. `all` includes the machines that they replace.
 pub(super) async fn join(
     cluster_context: &ClusterContext<'_>,
     plan: &ClusterModel,

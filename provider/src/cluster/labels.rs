@@ -1,5 +1,5 @@
-//! Labels of workers that Kubernetes reserves, such as `node-role.kubernetes.io/worker`. Kubelets may not set them, so they are not in the machine
-//! configs.
+//! Labels of workers that Kubernetes reserves, such as `node-role.kubernetes.io/worker`. Kubelets may not set them, so they are
+//! not in the machine configs.
 
 use std::collections::BTreeMap;
 

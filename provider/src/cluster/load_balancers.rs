@@ -26,7 +26,8 @@ impl ClusterContext<'_> {
         })
     }
 
-    /// Registers the workers with the region's ingress load balancer if `ingress` is true, or deregisters them if it was true before.
+    /// Registers the workers with the region's ingress load balancer if `ingress` is true, or deregisters them if it was true
+    /// before.
     pub(super) async fn register_workers(
         &self,
         plan: &ClusterModel,

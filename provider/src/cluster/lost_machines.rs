@@ -23,8 +23,8 @@ const UNREACHABLE_AFTER: Duration = Duration::from_secs(90);
 
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
-/// Deletes the Kubernetes nodes of lost machines. There is no cloud controller that does it, and the pods of a StatefulSet would wait
-/// for these nodes forever.
+/// Deletes the Kubernetes nodes of lost machines. There is no cloud controller that does it, and the pods of a StatefulSet would
+/// wait for these nodes forever.
 pub(super) async fn delete_kubernetes_nodes(
     cluster_context: &ClusterContext<'_>,
     machines: &Machines,
@@ -54,7 +54,8 @@ pub(super) async fn delete_kubernetes_nodes(
     }
 }
 
-/// Returns the Kubernetes nodes that have the address of a machine, but another name. A new machine can get the address of a lost one.
+/// Returns the Kubernetes nodes that have the address of a machine, but another name. A new machine can get the address of a lost
+/// one.
 async fn predecessors(
     operation: &Operation<'_>,
     machines: &Machines,
@@ -78,8 +79,8 @@ async fn predecessors(
     Ok(predecessors)
 }
 
-/// Creates the missing control-plane nodes, waits until they have joined etcd, and adds them to `existing`. Without them, etcd may lose its
-/// quorum when another node reboots.
+/// Creates the missing control-plane nodes, waits until they have joined etcd, and adds them to `existing`. Without them, etcd
+/// may lose its quorum when another node reboots.
 pub(super) async fn replace_control_plane(
     cluster_context: &ClusterContext<'_>,
     prior: &ClusterModel,
@@ -98,8 +99,8 @@ pub(super) async fn replace_control_plane(
     create_missing(cluster_context, plan, &planned, existing, deadline).await
 }
 
-/// Creates the workers that the cluster had and that are missing, and adds them to `existing`. Otherwise, more than `max_unavailable` would be
-/// unavailable when an update takes down another one.
+/// Creates the workers that the cluster had and that are missing, and adds them to `existing`. Otherwise, more than
+/// `max_unavailable` would be unavailable when an update takes down another one.
 pub(super) async fn replace_workers(
     cluster_context: &ClusterContext<'_>,
     prior: &ClusterModel,

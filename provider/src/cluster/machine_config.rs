@@ -129,8 +129,8 @@ impl<'a> ConfigGenerator<'a> {
         self.secrets
     }
 
-    /// Returns the `bundle_fingerprint` of the cluster's machines: a hash of what cannot change after they have booted, which is the
-    /// secrets, the config contract, the CIDR blocks and the issuer of service-account tokens.
+    /// Returns the `bundle_fingerprint` of the cluster's machines: a hash of what cannot change after they have booted, which is
+    /// the secrets, the config contract, the CIDR blocks and the issuer of service-account tokens.
     pub(super) fn bundle_fingerprint(&self) -> String {
         let input = &self.input.cluster;
         let mut hash = Sha256::new();
@@ -212,8 +212,8 @@ impl<'a> ConfigGenerator<'a> {
         }
     }
 
-    /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user data is not too large. Returns the
-    /// config.
+    /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user data is not too large.
+    /// Returns the config.
     pub(super) fn check(&self, node: &DesiredNode, cloud: Option<&dyn Cloud>) -> Result<MachineConfig, Diagnostics> {
         let config = self.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?;
         let lines = |violations: Vec<Violation>| violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");

@@ -31,7 +31,8 @@ pub(super) fn kubernetes_node<'n>(machine: &Machine, nodes: &'n BTreeMap<String,
     kubernetes_node_at(&machine.private_ip?.to_string(), nodes)
 }
 
-/// Returns the Kubernetes node with a private IP address. The node of a lost machine can have it too, so the one that was ready last counts.
+/// Returns the Kubernetes node with a private IP address. The node of a lost machine can have it too, so the one that was ready
+/// last counts.
 pub(super) fn kubernetes_node_at<'n>(address: &str, nodes: &'n BTreeMap<String, Node>) -> Option<&'n Node> {
     let candidates = nodes.values().filter(|node| node.internal_ips.iter().any(|other| other == address));
     candidates.max_by_key(|node| (node.ready, node.ready_changed_at))

@@ -36,24 +36,24 @@ pub(crate) struct ClusterModel {
     /// `id` of the `inferadb_region` to create the cluster in.
     #[attr(required, requires_replace, validate = validators::region_id)]
     pub(crate) region_id: Value<String>,
-    /// Talos version, from v1.8 to v1.14, such as `v1.14.1`. If you change it, the nodes are upgraded in place, the control plane first. On
-    /// Docker, new containers replace them. You cannot skip a minor version.
+    /// Talos version, from v1.8 to v1.14, such as `v1.14.1`. If you change it, the nodes are upgraded in place, the control plane
+    /// first. On Docker, new containers replace them. You cannot skip a minor version.
     #[attr(required, validate = validators::talos_version)]
     pub(crate) talos_version: Value<String>,
-    /// Kubernetes version, such as `1.36.8`. `talos_version` must support it. You can upgrade by one minor version at a time. Nodes do not
-    /// reboot.
+    /// Kubernetes version, such as `1.36.8`. `talos_version` must support it. You can upgrade by one minor version at a time.
+    /// Nodes do not reboot.
     #[attr(required, validate = validators::kubernetes_version)]
     pub(crate) kubernetes_version: Value<String>,
     /// Image for new nodes: an AMI ID on AWS, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker.
     /// Defaults to the official image of `talos_version`.
     #[attr(optional)]
     pub(crate) image: Value<String>,
-    /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the official images. If you change them,
-    /// the nodes are upgraded in place, which reboots them. Not supported on Docker.
+    /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the official images. If you change
+    /// them, the nodes are upgraded in place, which reboots them. Not supported on Docker.
     #[attr(optional, computed, validate = validators::extensions)]
     pub(crate) extensions: Value<Set<String>>,
-    /// ID of the Image Factory's schematic for all nodes. Set it instead of `extensions` for a schematic of your own. Null for the
-    /// official images. Not supported on Docker.
+    /// ID of the Image Factory's schematic for all nodes. Set it instead of `extensions` for a schematic of your own. Null for
+    /// the official images. Not supported on Docker.
     #[attr(optional, computed, validate = validators::schematic_id)]
     pub(crate) schematic_id: Value<String>,
     /// Whether the region's ingress load balancer forwards traffic to this cluster. Only one cluster per region can have `ingress
@@ -91,37 +91,39 @@ pub(crate) struct ClusterModel {
     /// Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`.
     #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
-    /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles. Defaults to
-    /// `true` for new clusters on AWS. You can enable it on a running cluster with Talos v1.13 or later, but you cannot disable it. Not
-    /// supported on Docker.
+    /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles.
+    /// Defaults to `true` for new clusters on AWS. You can enable it on a running cluster with Talos v1.13 or later, but you
+    /// cannot disable it. Not supported on Docker.
     #[attr(optional, computed)]
     pub(crate) cloud_integration: Value<bool>,
-    /// URL of the issuer of service-account tokens. Defaults to a public S3 bucket that the provider creates. If your account blocks public
-    /// buckets, set it to an `https` URL where you publish `oidc_documents`. You cannot change it once the cluster has `cloud_integration`.
+    /// URL of the issuer of service-account tokens. Defaults to a public S3 bucket that the provider creates. If your account
+    /// blocks public buckets, set it to an `https` URL where you publish `oidc_documents`. You cannot change it once the cluster
+    /// has `cloud_integration`.
     #[attr(optional, computed, validate = validators::issuer_url)]
     pub(crate) oidc_issuer_url: Value<String>,
-    /// Name of an existing IAM instance profile for the control-plane nodes. Defaults to one that the provider creates. If you change it,
-    /// the nodes keep running.
+    /// Name of an existing IAM instance profile for the control-plane nodes. Defaults to one that the provider creates. If you
+    /// change it, the nodes keep running.
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) control_plane_instance_profile: Value<String>,
-    /// Name of an existing IAM instance profile for the workers. Defaults to one that the provider creates. If you change it, the nodes keep
-    /// running, except for those of spot and autoscaling pools, which are replaced. While such pools exist, you cannot switch from
-    /// the provider's profile to your own.
+    /// Name of an existing IAM instance profile for the workers. Defaults to one that the provider creates. If you change it, the
+    /// nodes keep running, except for those of spot and autoscaling pools, which are replaced. While such pools exist, you cannot
+    /// switch from the provider's profile to your own.
     #[attr(optional, validate = validators::instance_profile)]
     pub(crate) worker_instance_profile: Value<String>,
     /// ARN of an IAM policy to use as the permissions boundary of the roles that the provider creates for the nodes.
     #[attr(optional, validate = arn::validate_policy)]
     pub(crate) permissions_boundary: Value<String>,
-    /// Whether kubelets pull images from ECR with the IAM role of their node. Requires the extension `siderolabs/ecr-credential-provider`,
-    /// which the official images have since Talos v1.12. Defaults to `true` for new clusters with `cloud_integration` and such an image.
+    /// Whether kubelets pull images from ECR with the IAM role of their node. Requires the extension
+    /// `siderolabs/ecr-credential-provider`, which the official images have since Talos v1.12. Defaults to `true` for new
+    /// clusters with `cloud_integration` and such an image.
     #[attr(optional, computed)]
     pub(crate) ecr_credentials: Value<bool>,
-    /// Whether to delete the EBS volumes of PersistentVolumes when the cluster is destroyed or replaced. Apply this setting before you destroy the
-    /// cluster. Defaults to `false`, which keeps the volumes and lists them.
+    /// Whether to delete the EBS volumes of PersistentVolumes when the cluster is destroyed or replaced. Apply this setting
+    /// before you destroy the cluster. Defaults to `false`, which keeps the volumes and lists them.
     #[attr(optional)]
     pub(crate) delete_volumes: Value<bool>,
-    /// Maximum time to drain a node before it is rebooted, replaced or deleted. Pods that a PodDisruptionBudget protects can take that long.
-    /// Defaults to `15m`.
+    /// Maximum time to drain a node before it is rebooted, replaced or deleted. Pods that a PodDisruptionBudget protects can take
+    /// that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
     /// ARN of the service-linked role that Auto Scaling uses to launch the nodes of spot and autoscaling pools. Defaults to
@@ -160,7 +162,8 @@ pub(crate) struct ClusterModel {
     /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine config defaults of this version.
     #[attr(computed)]
     pub(crate) config_contract: Value<String>,
-    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the cluster.
+    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the
+    /// cluster.
     #[attr(computed)]
     pub(crate) security_group_id: Value<String>,
     /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes to nodes are in `nodes`. Also
@@ -176,11 +179,12 @@ pub(crate) struct ClusterModel {
     /// Address of the Talos API, with the port if it is not 50000.
     #[attr(computed)]
     pub(crate) talos_endpoint: Value<String>,
-    /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag `kubernetes.io/cluster/ID`. Null
-    /// without `cloud_integration`.
+    /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag `kubernetes.io/cluster/ID`.
+    /// Null without `cloud_integration`.
     #[attr(computed)]
     pub(crate) cloud_cluster_id: Value<String>,
-    /// Issuer of service-account tokens before `cloud_integration` was enabled on the running cluster. The API servers still accept its tokens.
+    /// Issuer of service-account tokens before `cloud_integration` was enabled on the running cluster. The API servers still
+    /// accept its tokens.
     #[attr(computed)]
     pub(crate) previous_issuer_url: Value<String>,
     /// ARN of the cluster's IAM OIDC provider, for the trust policies of roles. Null without `cloud_integration`.
@@ -189,14 +193,16 @@ pub(crate) struct ClusterModel {
     /// Documents that must be public at `oidc_issuer_url`, by path: `.well-known/openid-configuration` and `openid/v1/jwks`.
     #[attr(computed)]
     pub(crate) oidc_documents: Value<BTreeMap<String, Value<String>>>,
-    /// Nodes by name, such as `control-plane-0` or `general-0`. In a plan, it shows what changes on each node. The nodes of spot and
-    /// autoscaling pools are not included.
+    /// Nodes by name, such as `control-plane-0` or `general-0`. In a plan, it shows what changes on each node. The nodes of spot
+    /// and autoscaling pools are not included.
     #[attr(computed)]
     pub(crate) nodes: Value<BTreeMap<String, Value<Node>>>,
-    /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless `credentials_in_state` is `true`.
+    /// Admin kubeconfig, valid for one year. An apply in its last 30 days renews it. Null unless `credentials_in_state` is
+    /// `true`.
     #[attr(computed, sensitive)]
     pub(crate) kubeconfig: Value<String>,
-    /// Admin talosconfig, valid for one year. An apply in its last 30 days renews it. Null unless `credentials_in_state` is `true`.
+    /// Admin talosconfig, valid for one year. An apply in its last 30 days renews it. Null unless `credentials_in_state` is
+    /// `true`.
     #[attr(computed, sensitive)]
     pub(crate) talosconfig: Value<String>,
 
@@ -206,8 +212,8 @@ pub(crate) struct ClusterModel {
     /// Pool of worker nodes. If you remove a pool, its nodes are drained and deleted. The order of the blocks does not matter.
     #[block]
     pub(crate) worker_pool: Value<Vec<WorkerPool>>,
-    /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or removes control-plane nodes. If the
-    /// snapshot fails, no node is changed. Not supported on Docker.
+    /// Snapshots of etcd in a bucket. An apply takes one before it upgrades Talos or Kubernetes, or removes control-plane nodes.
+    /// If the snapshot fails, no node is changed. Not supported on Docker.
     #[block]
     pub(crate) etcd_snapshots: Value<EtcdSnapshots>,
     /// Snapshot of etcd to create the cluster from. It has no effect on an existing cluster. Not supported on Docker.
@@ -218,7 +224,8 @@ pub(crate) struct ClusterModel {
 }
 
 impl ClusterModel {
-    /// Returns `talos_version` in the form in which nodes and images have it, such as `v1.14.1`. The configured one can lack the `v`.
+    /// Returns `talos_version` in the form in which nodes and images have it, such as `v1.14.1`. The configured one can lack the
+    /// `v`.
     pub(super) fn canonical_talos_version(&self) -> Option<String> {
         self.talos_version.as_str().and_then(|version| TalosVersion::parse(version).ok()).map(|version| version.to_string())
     }
@@ -267,8 +274,8 @@ pub(crate) struct ControlPlane {
     /// Type of the root disk, `gp3` or `gp2`. Not supported on Docker.
     #[attr(optional, default = clouds::DEFAULT_DISK_TYPE.to_owned(), validate = validators::disk_type)]
     pub(crate) disk_type: Value<String>,
-    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new ones in the
-    /// others, one at a time.
+    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
+    /// ones in the others, one at a time.
     #[attr(optional, computed)]
     pub(crate) zones: Value<Vec<Value<String>>>,
     /// Talos machine config patches for the control-plane nodes, applied after those of the cluster.
@@ -284,7 +291,8 @@ pub(crate) struct WorkerPool {
     #[attr(required, validate = validators::pool_name)]
     pub(crate) name: Value<String>,
     /// Number of nodes, from 0 to 1000. If you decrease it, the nodes with the highest numbers are drained and deleted. Required
-    /// without `autoscaling`. With `autoscaling`, it is the initial size and defaults to `min`. Later changes then have no effect.
+    /// without `autoscaling`. With `autoscaling`, it is the initial size and defaults to `min`. Later changes then have no
+    /// effect.
     #[attr(optional, computed, validate = validators::worker_count)]
     pub(crate) count: Value<i64>,
     /// Machine type: `small`, `medium`, `large`, or one of the cloud's own, such as `m6i.xlarge`. If you change it, new nodes
@@ -298,8 +306,8 @@ pub(crate) struct WorkerPool {
     /// Type of the root disk, `gp3` or `gp2`. Not supported on Docker.
     #[attr(optional, default = clouds::DEFAULT_DISK_TYPE.to_owned(), validate = validators::disk_type)]
     pub(crate) disk_type: Value<String>,
-    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new ones in
-    /// the others.
+    /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
+    /// ones in the others.
     #[attr(optional, computed)]
     pub(crate) zones: Value<Vec<Value<String>>>,
     /// Number of nodes that can exist in addition to `count` while nodes are replaced, from 1 to 100. Defaults to 1.
@@ -311,8 +319,8 @@ pub(crate) struct WorkerPool {
     /// unhealthy nodes in the whole cluster.
     #[attr(optional, validate = validators::max_unavailable)]
     pub(crate) max_unavailable: Value<i64>,
-    /// Kubernetes labels of the nodes, including reserved keys such as `node-role.kubernetes.io/worker`. Labels change without a reboot.
-    /// In spot and autoscaling pools, reserved keys are not allowed, and a change replaces the nodes.
+    /// Kubernetes labels of the nodes, including reserved keys such as `node-role.kubernetes.io/worker`. Labels change without a
+    /// reboot. In spot and autoscaling pools, reserved keys are not allowed, and a change replaces the nodes.
     #[attr(optional, computed, validate = validators::labels)]
     pub(crate) labels: Value<BTreeMap<String, Value<String>>>,
     /// Kubernetes annotations of the nodes.
@@ -326,12 +334,13 @@ pub(crate) struct WorkerPool {
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
 
-    /// Spot Instances for the pool, in an Auto Scaling group per zone. All nodes get the label `node.kubernetes.io/lifecycle=spot` and the taint
-    /// `spot-instance=true:NoSchedule`. Changes of versions, patches, labels, taints and disks replace the nodes. Not supported on Docker.
+    /// Spot Instances for the pool, in an Auto Scaling group per zone. All nodes get the label
+    /// `node.kubernetes.io/lifecycle=spot` and the taint `spot-instance=true:NoSchedule`. Changes of versions, patches, labels,
+    /// taints and disks replace the nodes. Not supported on Docker.
     #[block]
     pub(crate) spot: Value<Spot>,
-    /// Size limits for the cluster autoscaler. The pool gets an Auto Scaling group per zone. Requires `cloud_integration`. Changes of
-    /// versions, patches, labels, taints and disks replace the nodes. Not supported on Docker.
+    /// Size limits for the cluster autoscaler. The pool gets an Auto Scaling group per zone. Requires `cloud_integration`.
+    /// Changes of versions, patches, labels, taints and disks replace the nodes. Not supported on Docker.
     #[block]
     pub(crate) autoscaling: Value<Autoscaling>,
 }

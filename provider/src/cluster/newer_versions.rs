@@ -8,7 +8,8 @@ use super::model::ClusterModel;
 use super::region_context::parse_region_id;
 use crate::provider_data::ProviderData;
 
-/// Replaces older versions in the plan with those that the cluster runs, and warns about them. Terraform lets a plan keep a prior value.
+/// Replaces older versions in the plan with those that the cluster runs, and warns about them. Terraform lets a plan keep a prior
+/// value.
 pub(super) fn keep(cx: &PlanContext<ProviderData>, prior: &ClusterModel, plan: &mut ClusterModel) {
     let name = prior.name.as_str().unwrap_or_default();
     let keep = |plan: &mut Value<String>, prior: &Value<String>, (product, attribute): (&str, &str)| {

@@ -1,7 +1,7 @@
 //! What a refresh observes and the state has no attributes for.
 //!
-//! Terraform plans again during the apply, and requires the same plan. So plans never ask whether something is healthy: they use these
-//! observations, which are part of the saved plan. What happens after the plan is in the next one.
+//! Terraform plans again during the apply, and requires the same plan. So plans never ask whether something is healthy: they use
+//! these observations, which are part of the saved plan. What happens after the plan is in the next one.
 
 use std::collections::BTreeSet;
 

@@ -1,13 +1,11 @@
 //! Plans of `inferadb_cluster`.
 //!
 //! `config`, `talos_upgrade`, `kubernetes_upgrade` and `ingress_targets` have the checks that need only the configuration and
-//! the state, `addresses`, `cloud`, `firewall`, `machine_types`, `quota` and `volumes` those that read the cloud or the cluster, and
-//! `machine_configs` those of the generated configs.
-//! `nodes` plans the changes to each node, `extensions` the schematic, `public_endpoint` the kind of the API load balancer,
-//! `integration` the cloud integration, and `credentials` the changes to `kubeconfig` and `talosconfig`.
-//! `groups` has the checks and warnings for spot and autoscaling pools.
-//! Checks pass while a value that they need is unknown.
-//! Terraform repeats them when it is known.
+//! the state, `addresses`, `cloud`, `firewall`, `machine_types`, `quota` and `volumes` those that read the cloud or the cluster,
+//! and `machine_configs` those of the generated configs. `nodes` plans the changes to each node, `extensions` the schematic,
+//! `public_endpoint` the kind of the API load balancer, `integration` the cloud integration, and `credentials` the changes to
+//! `kubeconfig` and `talosconfig`. `groups` has the checks and warnings for spot and autoscaling pools. Checks pass while a value
+//! that they need is unknown. Terraform repeats them when it is known.
 
 mod addresses;
 mod cloud;
@@ -67,7 +65,8 @@ use crate::ids::MemberId;
 use crate::ownership::{self, ReplacementKey};
 use crate::provider_data::ProviderData;
 
-/// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes, because `id` can be unknown in a plan.
+/// Returns the key of a cluster in a plan or in the state. Builds the ID from the attributes, because `id` can be unknown in a
+/// plan.
 pub(super) fn replacement_key(model: &ClusterModel) -> ReplacementKey {
     let text = |value: &Value<String>| value.as_str().unwrap_or_default().to_owned();
     ReplacementKey::new(
@@ -230,7 +229,8 @@ pub(super) async fn update(
     if let Some(existing) = observations.without_quorum {
         let lost = LostQuorum::new(prior, existing);
         cx.warn(lost.warning());
-        // To destroy the cluster, users must be able to disable its protection. Without changes to nodes, the apply does only that.
+        // To destroy the cluster, users must be able to disable its protection. Without changes to nodes, the apply does only
+        // that.
         if prior.deletion_protection.known() == Some(&true) && plan.deletion_protection.known() == Some(&false) {
             plan.nodes = prior.nodes.clone();
             plan.drift = prior.drift.clone();

@@ -40,8 +40,8 @@ struct Offer {
 impl ClusterContext<'_> {
     /// Creates the machines that are missing, and deletes those that are not kept.
     ///
-    /// The first control-plane node is created before all others, because its user data stores the cluster's secrets. If one machine
-    /// fails, the others are still created, so that the state lists all that exist.
+    /// The first control-plane node is created before all others, because its user data stores the cluster's secrets. If one
+    /// machine fails, the others are still created, so that the state lists all that exist.
     pub(super) async fn provision_machines(
         &self,
         plan: &ClusterModel,
@@ -107,8 +107,8 @@ impl ClusterContext<'_> {
         Ok(machines)
     }
 
-    /// Starts machines that were stopped out of band. Otherwise, the apply would wait for their nodes until it times out. Also waits for
-    /// machines that an interrupted apply has just created, because they get their public address last.
+    /// Starts machines that were stopped out of band. Otherwise, the apply would wait for their nodes until it times out. Also
+    /// waits for machines that an interrupted apply has just created, because they get their public address last.
     pub(super) async fn start_stopped(
         &self,
         plan: &ClusterModel,

@@ -18,7 +18,8 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a node may be healthy at the load balancer without responding to Terraform.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Returns the error once the load balancer reaches a control-plane node that does not respond to Terraform. Otherwise, it never returns.
+/// Returns the error once the load balancer reaches a control-plane node that does not respond to Terraform. Otherwise, it never
+/// returns.
 pub(super) async fn watch(cluster_context: &ClusterContext<'_>, operation: &Operation<'_>, machines: &Machines) -> Diagnostics {
     let Some(talos_api) = cluster_context.cluster.api_target_group_ids.last() else { return std::future::pending().await };
     if cluster_context.region_context.region.topology == Topology::Public {

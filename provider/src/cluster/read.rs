@@ -82,8 +82,8 @@ pub(super) async fn read(
     Ok(Some((state, Some(ClusterPrivate { observations, ..private.unwrap_or_default() }))))
 }
 
-/// Reads missing secrets from the control-plane nodes. Terraform loses the private state if the provider is killed during an update.
-/// Without the secrets, a plan cannot show changes to the nodes.
+/// Reads missing secrets from the control-plane nodes. Terraform loses the private state if the provider is killed during an
+/// update. Without the secrets, a plan cannot show changes to the nodes.
 async fn restore_secrets(cloud: &dyn Cloud, private: Option<ClusterPrivate>, machines: &[Machine]) -> Option<ClusterPrivate> {
     if private.as_ref().is_some_and(|private| private.bundle.is_some()) {
         return private;
@@ -100,7 +100,8 @@ async fn restore_secrets(cloud: &dyn Cloud, private: Option<ClusterPrivate>, mac
     }
 }
 
-/// Sets `drift` of a finished cluster. Without an API load balancer there are no endpoints, because a new one gets another address.
+/// Sets `drift` of a finished cluster. Without an API load balancer there are no endpoints, because a new one gets another
+/// address.
 fn set_drift(state: &mut ClusterModel, cluster: &ClusterState, spares: &[Machine]) {
     if state.status.as_str() != Some(ownership::READY) {
         return;

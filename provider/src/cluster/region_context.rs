@@ -51,8 +51,8 @@ impl RegionContext {
         MemberId { region: self.region_id.clone(), name: name.to_owned() }
     }
 
-    /// Returns the subnet for a node. The nodes of the control plane and of each pool are spread over the zones by index. `available`
-    /// are the zones that offer the machine type, if they are known.
+    /// Returns the subnet for a node. The nodes of the control plane and of each pool are spread over the zones by index.
+    /// `available` are the zones that offer the machine type, if they are known.
     pub(super) fn subnet(&self, node: &DesiredNode, available: Option<&[String]>) -> Result<&Subnet, Diagnostics> {
         let is_allowed = |subnet: &&Subnet| {
             (node.zones.is_empty() || node.zones.contains(&subnet.zone))

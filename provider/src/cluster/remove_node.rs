@@ -22,8 +22,8 @@ struct KubernetesNode {
     uid: String,
 }
 
-/// Drains a node, takes it out of etcd and the load balancers, terminates its machine, and deletes its Kubernetes node, in this order.
-/// `remaining` are the machines that stay. If it is interrupted, it can be repeated.
+/// Drains a node, takes it out of etcd and the load balancers, terminates its machine, and deletes its Kubernetes node, in this
+/// order. `remaining` are the machines that stay. If it is interrupted, it can be repeated.
 pub(super) async fn remove_node(
     cluster_context: &ClusterContext<'_>,
     plan: &ClusterModel,

@@ -1,4 +1,5 @@
-//! Finds and deletes unhealthy machines: those that the cloud's status checks or Kubernetes report. The steps after it create new ones.
+//! Finds and deletes unhealthy machines: those that the cloud's status checks or Kubernetes report. The steps after it create new
+//! ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -46,8 +47,8 @@ pub(super) fn instances(state: &ClusterModel) -> BTreeMap<String, Instance> {
     nodes.filter_map(|(name, node)| Some((name.clone(), instance(node.known()?)?))).collect()
 }
 
-/// Returns the Kubernetes nodes of the cluster in a state. Empty if Terraform cannot reach the API, which does not mean that the nodes are
-/// unhealthy.
+/// Returns the Kubernetes nodes of the cluster in a state. Empty if Terraform cannot reach the API, which does not mean that the
+/// nodes are unhealthy.
 pub(super) async fn kubernetes_nodes(state: &ClusterModel, secrets: Option<&SecretsBundle>) -> BTreeMap<String, Node> {
     let endpoint = state.endpoint.as_str().filter(|_| state.status.as_str() == Some(ownership::READY));
     let client = endpoint.zip(secrets).and_then(|(endpoint, secrets)| kubernetes_client(endpoint, secrets).ok());
@@ -57,7 +58,8 @@ pub(super) async fn kubernetes_nodes(state: &ClusterModel, secrets: Option<&Secr
     }
 }
 
-/// Returns since when Kubernetes has reported the node with this address as not ready. Without a CNI, no node is ready, and none counts.
+/// Returns since when Kubernetes has reported the node with this address as not ready. Without a CNI, no node is ready, and none
+/// counts.
 fn not_ready_since(nodes: &BTreeMap<String, Node>, address: &str) -> Option<SystemTime> {
     let node = super::machines::kubernetes_node_at(address, nodes)?;
     node.ready_changed_at.filter(|_| !node.ready && nodes.values().any(|node| node.ready))
@@ -103,8 +105,8 @@ pub(super) async fn unhealthy_nodes(
     Ok(instances.iter().filter(|(_, instance)| is_unhealthy(instance)).map(|(name, _)| name.clone()).collect())
 }
 
-/// Decides which unhealthy nodes to replace: one control-plane node if all others are healthy, and up to `max_unavailable` workers of each pool. If
-/// there are more, the cause is probably another one, and all of them stay.
+/// Decides which unhealthy nodes to replace: one control-plane node if all others are healthy, and up to `max_unavailable`
+/// workers of each pool. If there are more, the cause is probably another one, and all of them stay.
 pub(super) fn nodes_to_replace(
     plan: &ClusterModel,
     planned: &BTreeMap<String, DesiredNode>,

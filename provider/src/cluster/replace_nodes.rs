@@ -44,8 +44,8 @@ pub(super) async fn finish_replacements(
     Ok(())
 }
 
-/// Records the schematic of a machine that an interrupted apply has created. If `extensions` have changed since then, the upgrade that follows
-/// installs the planned ones.
+/// Records the schematic of a machine that an interrupted apply has created. If `extensions` have changed since then, the upgrade
+/// that follows installs the planned ones.
 async fn record_schematic(
     cluster_context: &ClusterContext<'_>,
     machine: &Machine,
@@ -62,7 +62,8 @@ async fn record_schematic(
     Ok(())
 }
 
-/// Replaces all nodes whose machines do not fit the plan: control-plane nodes one at a time, then up to `max_surge` workers of a pool.
+/// Replaces all nodes whose machines do not fit the plan: control-plane nodes one at a time, then up to `max_surge` workers of a
+/// pool.
 pub(super) async fn replace_nodes(
     cluster_context: &ClusterContext<'_>,
     plan: &ClusterModel,

@@ -1,7 +1,7 @@
 //! New clusters from a snapshot of etcd.
 //!
-//! The cluster gets the secrets of the old one. etcd is bootstrapped from the snapshot, unless a control-plane node already has etcd data: then
-//! an interrupted apply has done it.
+//! The cluster gets the secrets of the old one. etcd is bootstrapped from the snapshot, unless a control-plane node already has
+//! etcd data: then an interrupted apply has done it.
 
 use clouds::{Bucket, Cloud, Machine, MachineRole};
 use talos::lifecycle::{self, Operation};
@@ -36,7 +36,8 @@ pub(super) struct Restore {
 }
 
 impl Restore {
-    /// Finds the snapshot and reads the secrets. Returns `None` if the plan has no `restore_from` block, or if it has unknown values.
+    /// Finds the snapshot and reads the secrets. Returns `None` if the plan has no `restore_from` block, or if it has unknown
+    /// values.
     pub(super) async fn open(cloud: &dyn Cloud, plan: &ClusterModel) -> Result<Option<Self>, Diagnostic> {
         let Some(settings) = plan.restore_from.known() else { return Ok(None) };
         let (Some(name), Some(key)) = (settings.bucket.as_str(), settings.key.as_str()) else { return Ok(None) };
@@ -83,8 +84,8 @@ impl Restore {
         }
         let boot_id = operation.boot_id(node).await.map_err(lifecycle_error)?;
         let machine = machines.values().find(|machine| talos_address(machine).as_deref() == Some(node));
-        // While Talos reads the snapshot, another upload would damage it, and nothing else shows that an interrupted apply has begun. If etcd does
-        // not start, that apply ended before its request.
+        // While Talos reads the snapshot, another upload would damage it, and nothing else shows that an interrupted apply has
+        // begun. If etcd does not start, that apply ended before its request.
         if machine.is_some_and(|machine| machine.tags.get(RESTORE_TAG) == Some(&boot_id))
             && operation.find_etcd_member(control_plane).await.is_ok()
         {
@@ -153,13 +154,15 @@ async fn read(bucket: &dyn Bucket, key: &str) -> Result<Zeroizing<Vec<u8>>, clou
     Ok(content)
 }
 
-/// Returns the config contract of a new cluster. A restored one keeps that of the old cluster, which its encrypted objects in etcd depend on.
+/// Returns the config contract of a new cluster. A restored one keeps that of the old cluster, which its encrypted objects in
+/// etcd depend on.
 pub(super) fn config_contract(restore: Option<&Restore>, plan: &ClusterModel) -> Value<String> {
     let contract = restore.and_then(|restore| restore.cluster.config_contract.as_ref()).map(ToString::to_string);
     contract.or_else(|| plan.canonical_talos_version()).into()
 }
 
-/// Returns the secrets for the cluster, or `None` if it needs new ones. `existing` are those of the machines that an interrupted create left.
+/// Returns the secrets for the cluster, or `None` if it needs new ones. `existing` are those of the machines that an interrupted
+/// create left.
 pub(super) fn choose_secrets(
     existing: Option<SecretsBundle>,
     restore: Option<&Restore>,
@@ -194,7 +197,8 @@ pub(super) async fn update_objects(
     };
     tracing::info!(node = name, "updating the manifests of Talos");
     let in_inventory = cluster_context.configs.talos_version().minor() >= INVENTORY_SINCE;
-    // Talos only creates them. Those of the snapshot can have an older Kubernetes version, and the address of the old load balancer.
+    // Talos only creates them. Those of the snapshot can have an older Kubernetes version, and the address of the old load
+    // balancer.
     if let Err(error) = operation.sync_manifests(&require_address(machine)?, None, in_inventory).await {
         let warning = Diagnostic::warning("Cannot update the manifests of Talos in the restored cluster")
             .detail(format!("{error}\n\nkube-proxy and CoreDNS may run older versions until the next upgrade of Kubernetes."));
@@ -203,8 +207,8 @@ pub(super) async fn update_objects(
     Ok(())
 }
 
-/// Deletes the old cluster's nodes from Kubernetes, except for those whose name a new node has. Kubernetes may have no pod CIDR blocks for new
-/// nodes while they exist.
+/// Deletes the old cluster's nodes from Kubernetes, except for those whose name a new node has. Kubernetes may have no pod CIDR
+/// blocks for new nodes while they exist.
 async fn delete_old_nodes(
     cluster_context: &ClusterContext<'_>,
     operation: &Operation<'_>,

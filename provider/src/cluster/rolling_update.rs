@@ -24,8 +24,8 @@ use crate::diagnostics;
 /// Timeout for a request to all nodes.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Applies the planned configs to existing nodes, one after the other, control-plane nodes first. Nodes that must reboot are drained, also those
-/// whose disk has grown. Stops at the first node that is not healthy with its new config.
+/// Applies the planned configs to existing nodes, one after the other, control-plane nodes first. Nodes that must reboot are
+/// drained, also those whose disk has grown. Stops at the first node that is not healthy with its new config.
 pub(super) async fn update_configs(
     cluster_context: &ClusterContext<'_>,
     plan: &ClusterModel,
@@ -36,7 +36,8 @@ pub(super) async fn update_configs(
     let operation = &cluster_context.operation(deadline)?;
     let control_plane = talos_addresses(existing, MachineRole::ControlPlane);
     let running = running_configs(operation, existing).await;
-    // The update may repair a worker that is down, and the others have to wait for it. The API can be down, because an update has broken it.
+    // The update may repair a worker that is down, and the others have to wait for it. The API can be down, because an update has
+    // broken it.
     let nodes = operation.kubernetes.nodes().await.unwrap_or_default();
     let mut machines = in_update_order(existing);
     machines
@@ -160,8 +161,8 @@ pub(super) fn in_update_order(machines: &[Machine]) -> Vec<&Machine> {
 /// How long to wait for a node after a failure, to uncordon it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Runs `change`, which stops a node: waits until etcd has a quorum without it, drains the node, and uncordons it when it is ready
-/// again, also after a failure. A single control-plane node is not drained, because its pods have no other place.
+/// Runs `change`, which stops a node: waits until etcd has a quorum without it, drains the node, and uncordons it when it is
+/// ready again, also after a failure. A single control-plane node is not drained, because its pods have no other place.
 pub(super) async fn while_drained(
     operation: &Operation<'_>,
     machine: &Machine,

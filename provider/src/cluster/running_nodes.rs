@@ -30,8 +30,8 @@ pub(super) struct RunningNode {
     pub(super) talos_version: String,
     /// ID of the Image Factory's schematic, if the node reports one.
     schematic: Option<String>,
-    /// `None` if the provider cannot parse it, or if the next apply has to complete something: another config is staged for the next boot, or an
-    /// interrupted apply has left the node unfinished.
+    /// `None` if the provider cannot parse it, or if the next apply has to complete something: another config is staged for the
+    /// next boot, or an interrupted apply has left the node unfinished.
     config: Option<MachineConfig>,
 }
 
@@ -172,8 +172,8 @@ pub(super) fn refresh_versions(
     }
 }
 
-/// Returns the Talos version that all nodes run, if it is not the one in the state. On clouds that replace machines for an upgrade, nodes
-/// cannot be upgraded outside Terraform. The version of a custom image can differ from `talos_version`.
+/// Returns the Talos version that all nodes run, if it is not the one in the state. On clouds that replace machines for an
+/// upgrade, nodes cannot be upgraded outside Terraform. The version of a custom image can differ from `talos_version`.
 fn upgraded_talos(state: &ClusterModel, machines: &[Machine], running: &BTreeMap<String, RunningNode>) -> Option<String> {
     let cloud = parse_region_id(&state.region_id).ok()?.cloud_region.provider_type;
     if cloud.descriptor().capabilities.rebuilds_machines || !state.image.is_null() {
@@ -187,8 +187,9 @@ fn upgraded_talos(state: &ClusterModel, machines: &[Machine], running: &BTreeMap
     (machines.iter().all(runs_it) && parse(state.talos_version.as_str()?)? != version).then(|| text.clone())
 }
 
-/// Returns the oldest Kubernetes version of the API servers, if it is not the one in the state. During an upgrade, some run a newer one: then
-/// the next plan completes or reverts it. A patch can set another image, so the expected version is that of the generated config.
+/// Returns the oldest Kubernetes version of the API servers, if it is not the one in the state. During an upgrade, some run a
+/// newer one: then the next plan completes or reverts it. A patch can set another image, so the expected version is that of the
+/// generated config.
 fn changed_kubernetes(
     state: &ClusterModel,
     bundle: Option<&SecretsBundle>,
@@ -215,8 +216,8 @@ fn api_server_version(config: &MachineConfig) -> Option<KubernetesVersion> {
     config.component_version(Component::ApiServer)
 }
 
-/// Returns the fingerprint of the config that a node runs. Null means that it is unknown, so that the next apply updates the node: its
-/// last update was interrupted, or someone else has changed the config.
+/// Returns the fingerprint of the config that a node runs. Null means that it is unknown, so that the next apply updates the
+/// node: its last update was interrupted, or someone else has changed the config.
 pub(super) fn refresh_config(
     expected: Option<&ExpectedConfigs<'_>>,
     machine: &Machine,

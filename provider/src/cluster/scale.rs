@@ -11,8 +11,8 @@ use super::model::ClusterModel;
 use super::provision::Keep;
 use super::remove_node::remove_node;
 
-/// Creates missing nodes, waits until all planned nodes are healthy, and then drains and deletes the other workers. If a new node cannot
-/// be created, all existing ones stay. Returns the machines of the planned nodes. The control plane is already as planned.
+/// Creates missing nodes, waits until all planned nodes are healthy, and then drains and deletes the other workers. If a new node
+/// cannot be created, all existing ones stay. Returns the machines of the planned nodes. The control plane is already as planned.
 pub(super) async fn scale(
     cluster_context: &ClusterContext<'_>,
     prior: &ClusterModel,

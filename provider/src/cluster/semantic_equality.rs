@@ -1,9 +1,10 @@
 //! Avoids changes between values that mean the same.
 //!
-//! A cluster can be configured in several ways: with `large` or the cloud's own machine type, with labels or with a patch that sets them,
-//! with one patch for the cluster or one for each pool. An import finds only one of them. If the configured value means the same as the
-//! one in the state, the plan keeps the state. Terraform allows this for computed attributes even if they are not configured, so the
-//! attributes below are optional and computed. With the next real change, the plan uses the configured values.
+//! A cluster can be configured in several ways: with `large` or the cloud's own machine type, with labels or with a patch that
+//! sets them, with one patch for the cluster or one for each pool. An import finds only one of them. If the configured value
+//! means the same as the one in the state, the plan keeps the state. Terraform allows this for computed attributes even if they
+//! are not configured, so the attributes below are optional and computed. With the next real change, the plan uses the configured
+//! values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +25,8 @@ use crate::values::strings;
 
 type List = Value<Vec<Value<String>>>;
 
-/// Sets the plan to the configured values, including null. Terraform proposes the prior or an unknown value for computed attributes.
+/// Sets the plan to the configured values, including null. Terraform proposes the prior or an unknown value for computed
+/// attributes.
 pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
     plan.kubernetes_api_allowed_cidrs = config.kubernetes_api_allowed_cidrs.clone();
     plan.talos_api_allowed_cidrs = config.talos_api_allowed_cidrs.clone();
@@ -136,8 +138,8 @@ fn keep_equal_groups(cloud: ProviderType, plan: &mut WorkerPool, prior: &WorkerP
     }
 }
 
-/// Returns whether Terraform allows the plan to have the prior pool instead of the configured one. A configured attribute cannot become
-/// null.
+/// Returns whether Terraform allows the plan to have the prior pool instead of the configured one. A configured attribute cannot
+/// become null.
 fn can_plan_prior(config: &WorkerPool, prior: &WorkerPool) -> bool {
     let lists = |pool: &WorkerPool| [pool.zones.is_null(), pool.taints.is_null(), pool.config_patches.is_null()];
     let maps = |pool: &WorkerPool| [pool.labels.is_null(), pool.annotations.is_null()];

@@ -10,8 +10,8 @@ use super::machines::Machines;
 use super::model::ClusterModel;
 use super::remove_node::remove_node;
 
-/// Deletes surplus control-plane nodes one at a time, those with the highest numbers first, and removes them from `existing`. All planned ones
-/// must have joined etcd.
+/// Deletes surplus control-plane nodes one at a time, those with the highest numbers first, and removes them from `existing`. All
+/// planned ones must have joined etcd.
 pub(super) async fn shrink_control_plane(
     cluster_context: &ClusterContext<'_>,
     plan: &ClusterModel,

@@ -76,8 +76,9 @@ impl<'a> StateRecorder<'a> {
         });
     }
 
-    /// Records that the cluster is as planned. Terraform requires the planned values in the result, also if an interrupted apply has already
-    /// rebooted a node, or if a machine was lost after the plan and this apply has created another. The next refresh corrects them.
+    /// Records that the cluster is as planned. Terraform requires the planned values in the result, also if an interrupted apply
+    /// has already rebooted a node, or if a machine was lost after the plan and this apply has created another. The next refresh
+    /// corrects them.
     pub(super) fn finish_update(&self, plan: &ClusterModel) {
         self.update(|model, _| {
             let mut nodes = std::mem::take(nodes_mut(model));

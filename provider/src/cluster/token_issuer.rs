@@ -11,7 +11,8 @@ use super::region_context::RegionContext;
 use crate::diagnostics;
 use crate::values::string_map;
 
-/// Publishes the documents of the issuer and registers it with the cloud, if the cluster has `cloud_integration`. Sets its attributes in the plan.
+/// Publishes the documents of the issuer and registers it with the cloud, if the cluster has `cloud_integration`. Sets its
+/// attributes in the plan.
 pub(super) async fn apply(
     region_context: &RegionContext,
     cluster: &ClusterState,

@@ -16,8 +16,8 @@ use super::upgrade_in_place::INSTALLS_TAG;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns whether the next apply has to complete something on a node: it is drained, lacks labels that only the Kubernetes API can set, may boot
-/// another installation than it runs, or its etcd cannot vote yet.
+/// Returns whether the next apply has to complete something on a node: it is drained, lacks labels that only the Kubernetes API
+/// can set, may boot another installation than it runs, or its etcd cannot vote yet.
 pub(super) async fn is_unfinished(
     cloud: ProviderType,
     client: &Client,

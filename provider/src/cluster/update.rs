@@ -28,8 +28,8 @@ use crate::deletion_protection;
 use crate::diagnostics;
 use crate::ownership;
 
-/// Updates the firewall and the load balancer, and replaces lost nodes. Then updates the existing nodes, creates additional workers, and deletes
-/// surplus ones last.
+/// Updates the firewall and the load balancer, and replaces lost nodes. Then updates the existing nodes, creates additional
+/// workers, and deletes surplus ones last.
 pub(super) async fn update(
     cx: &ApplyContext<ClusterResource>,
     private: Option<ClusterPrivate>,
@@ -112,7 +112,8 @@ pub(super) async fn update(
     let has_snapshot =
         Box::pin(etcd_snapshots::take_before_changes(&cluster_context, &prior, &plan, &existing, cx.deadline)).await?;
     let has_rejoined = Box::pin(rejoin_learners(&cluster_context, existing.iter().chain(&spares), cx.deadline)).await?;
-    // New machines join with the Kubernetes version of the others, because no kubelet may be newer than an API server. The upgrade follows.
+    // New machines join with the Kubernetes version of the others, because no kubelet may be newer than an API server. The
+    // upgrade follows.
     let running = if precedes_talos(&plan) { &plan } else { &prior };
     let joining = ClusterModel { kubernetes_version: running.kubernetes_version.clone(), ..plan.clone() };
     let joining_configs = ConfigGenerator::new(&joining, &bundle)?;

@@ -20,8 +20,9 @@ use super::model::{ClusterModel, Node};
 use super::rolling_update::{in_update_order, return_to_service, while_drained};
 use crate::diagnostics;
 
-/// Tag of machines with the boot ID in which an installer was started for the next boot. Talos does not tell what the next boot starts: that is in
-/// the boot loader's partition. While the boot ID is the same, the node can boot another version or other extensions than it runs.
+/// Tag of machines with the boot ID in which an installer was started for the next boot. Talos does not tell what the next boot
+/// starts: that is in the boot loader's partition. While the boot ID is the same, the node can boot another version or other
+/// extensions than it runs.
 pub(super) const INSTALLS_TAG: &str = "inferadb.com/installs";
 
 /// How long to wait for a node that does not respond, or that completes an upgrade or a reboot.
@@ -149,7 +150,8 @@ impl Upgrade<'_> {
         wait_for_capacity(self.cluster_context, self.operation, self.plan, self.existing, machine, changing).await
     }
 
-    /// Makes sure that the next boot of a node starts what it runs. An interrupted apply can have installed something that is no longer planned.
+    /// Makes sure that the next boot of a node starts what it runs. An interrupted apply can have installed something that is no
+    /// longer planned.
     async fn keep_installation(&self, machine: &Machine) -> Result<(), Diagnostics> {
         let address = require_address(machine)?;
         let failed = |error: &lifecycle::Error| {

@@ -5,9 +5,9 @@
 //! 3. Update Talos' own manifests, such as kube-proxy. Inline manifests stay as they are.
 //! 4. Upgrade the kubelets one node at a time. Nodes neither drain nor reboot, and their pods keep running.
 //!
-//! Each step changes only the settings of one component in the machine config that the node runs. What else the plan changes follows in
-//! `rolling_update`. Steps that are done are skipped, so an interrupted upgrade resumes. Step 3 comes before step 4, because nodes with an old
-//! kubelet show the next apply that the upgrade is not complete.
+//! Each step changes only the settings of one component in the machine config that the node runs. What else the plan changes
+//! follows in `rolling_update`. Steps that are done are skipped, so an interrupted upgrade resumes. Step 3 comes before step 4,
+//! because nodes with an old kubelet show the next apply that the upgrade is not complete.
 
 mod checks;
 mod images;
@@ -27,8 +27,8 @@ use super::model::ClusterModel;
 /// Since this minor version, Talos keeps an inventory of the Kubernetes objects that it installs.
 pub(super) const INVENTORY_SINCE: u16 = 13;
 
-/// Returns whether to upgrade Kubernetes before Talos: the new Talos supports no older Kubernetes than the planned one. The state does not
-/// show whether a node still runs an older one, because an interrupted upgrade can leave old kubelets.
+/// Returns whether to upgrade Kubernetes before Talos: the new Talos supports no older Kubernetes than the planned one. The state
+/// does not show whether a node still runs an older one, because an interrupted upgrade can leave old kubelets.
 pub(super) fn precedes_talos(plan: &ClusterModel) -> bool {
     let talos = plan.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok());
     let kubernetes = plan.kubernetes_version.as_str().and_then(|text| KubernetesVersion::parse(text).ok());
@@ -84,8 +84,8 @@ impl Upgrade<'_> {
         Ok(())
     }
 
-    /// Upgrades a component of the control plane on one node. Also waits if it was already upgraded, because an interrupted apply may have left
-    /// it starting.
+    /// Upgrades a component of the control plane on one node. Also waits if it was already upgraded, because an interrupted apply
+    /// may have left it starting.
     async fn upgrade_static_pod(&self, node: &mut UpgradedNode, component: Component) -> Result<(), Diagnostics> {
         self.apply(node, component).await?;
         let image = node.planned.component_image(component).unwrap_or_default();

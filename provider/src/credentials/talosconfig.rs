@@ -17,8 +17,8 @@ pub(crate) struct Talosconfig {
     /// Talos roles, such as `os:reader` or `os:operator`.
     #[attr(optional, default = vec![ADMIN_ROLE.into()], validate = validators::roles)]
     roles: Value<Vec<Value<String>>>,
-    /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a run, so choose more time than the longest
-    /// apply takes.
+    /// How long the credentials are valid, such as `90m` or `3h`. They are not renewed during a run, so choose more time than the
+    /// longest apply takes.
     #[attr(optional, default = "1h", validate = validators::ttl)]
     ttl: Value<String>,
     /// Talosconfig for `talosctl`.

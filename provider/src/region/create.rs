@@ -67,7 +67,8 @@ async fn find_existing(cloud: &dyn Cloud, id: &RegionId, plan: &RegionModel) -> 
     Ok(Some(Existing { anchor: anchor.clone(), duplicates, region, replace }))
 }
 
-/// Adopts an existing region with a new ownership ID. Returns its anchor, or `None` if it was deleted because it does not fit the plan.
+/// Adopts an existing region with a new ownership ID. Returns its anchor, or `None` if it was deleted because it does not fit the
+/// plan.
 ///
 /// If this create is part of a replacement, Terraform has already removed the region from the state. The checkpoints add it again
 /// before anything can fail.

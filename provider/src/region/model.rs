@@ -6,7 +6,8 @@ use tf_provider::{Model, Timeouts, Value};
 
 use super::validators;
 
-/// A region: a network with subnets in three availability zones by default, an ingress load balancer and, with a `dns` block, a DNS record.
+/// A region: a network with subnets in three availability zones by default, an ingress load balancer and, with a `dns` block, a
+/// DNS record.
 ///
 /// Clusters and backup stores (`inferadb_fdb_backup`) refer to their region by `region_id`. You can replace a cluster without
 /// changing the region's ingress address or DNS name. The ingress load balancer forwards ports 80 and 443 to node ports 30080 and
@@ -15,7 +16,8 @@ use super::validators;
 /// If creation is interrupted, the next apply resumes it. A region cannot be destroyed or replaced while it contains clusters or
 /// backup stores.
 ///
-/// For `topology` and `network`, see the guide [Private and existing networks](https://github.com/inferadb/deploy/blob/main/docs/guides/networks.md).
+/// For `topology` and `network`, see the guide
+/// [Private and existing networks](https://github.com/inferadb/deploy/blob/main/docs/guides/networks.md).
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionModel {
     /// Name of the region: lower-case letters, digits and hyphens, at most 24 characters. On AWS, `nyc1`, `sfo1` and `lon1` stand
@@ -30,8 +32,8 @@ pub(crate) struct RegionModel {
     #[attr(optional, computed)]
     pub(crate) provider_region: Value<String>,
     /// IPv4 CIDR block of the network, from `/16` to `/23`, such as `10.10.0.0/16`. It must not overlap other networks of the
-    /// account in the same cloud region, or the default CIDR blocks of pods (`10.244.0.0/16`) and services (`10.96.0.0/12`), even if
-    /// your clusters use others. Required without a `network` block. With one, do not set it: the provider reads it from the
+    /// account in the same cloud region, or the default CIDR blocks of pods (`10.244.0.0/16`) and services (`10.96.0.0/12`), even
+    /// if your clusters use others. Required without a `network` block. With one, do not set it: the provider reads it from the
     /// existing network.
     #[attr(optional, computed, requires_replace, validate = validators::cidr_block)]
     pub(crate) cidr_block: Value<String>,
@@ -40,25 +42,26 @@ pub(crate) struct RegionModel {
     /// `public_endpoint = true`. Defaults to `public`. You cannot change it on an existing region. Not supported on Docker.
     #[attr(optional, computed, validate = validators::topology)]
     pub(crate) topology: Value<String>,
-    /// Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but an outage of that zone
-    /// disconnects all nodes from the internet. Defaults to `false`.
+    /// Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but an outage of
+    /// that zone disconnects all nodes from the internet. Defaults to `false`.
     #[attr(optional)]
     pub(crate) single_nat_gateway: Value<bool>,
-    /// Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`. If you change it,
-    /// the load balancer is replaced and gets a new address. Not supported on Docker.
+    /// Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`. If
+    /// you change it, the load balancer is replaced and gets a new address. Not supported on Docker.
     #[attr(optional)]
     pub(crate) public_ingress: Value<bool>,
     /// Availability zones to create subnets in, at most 8. Defaults to the first three that offer the machine types `small`,
-    /// `medium` and `large`. With a `network` block, do not set it: the zones are those of its subnets. A change replaces the resource.
+    /// `medium` and `large`. With a `network` block, do not set it: the zones are those of its subnets. A change replaces the
+    /// resource.
     #[attr(optional, computed, validate = validators::zones)]
     pub(crate) zones: Value<Vec<Value<String>>>,
     /// IPv4 CIDR blocks allowed to reach ports 80 and 443 of the ingress load balancer. Defaults to `0.0.0.0/0`. Not supported on
     /// Docker.
     #[attr(optional, computed, validate = validators::allowed_cidrs)]
     pub(crate) ingress_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// Whether the ingress load balancer sends the address of each client to the nodes, with version 2 of the PROXY protocol. Your
-    /// ingress controller must accept the protocol on both node ports before you enable it. A change applies to new connections.
-    /// Defaults to `false`. Not supported on Docker.
+    /// Whether the ingress load balancer sends the address of each client to the nodes, with version 2 of the PROXY protocol.
+    /// Your ingress controller must accept the protocol on both node ports before you enable it. A change applies to new
+    /// connections. Defaults to `false`. Not supported on Docker.
     #[attr(optional)]
     pub(crate) ingress_proxy_protocol: Value<bool>,
     /// Host ports for ports `80` and `443` of the ingress load balancer. Defaults to `{ "80" = 8080, "443" = 8443 }`. Only
@@ -107,8 +110,8 @@ pub(crate) struct RegionModel {
     #[attr(computed)]
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
 
-    /// Existing network to use instead of a new one. The provider creates load balancers, nodes and security groups in it, and deletes them
-    /// with the region and its clusters. It does not change routes or gateways. Not supported on Docker.
+    /// Existing network to use instead of a new one. The provider creates load balancers, nodes and security groups in it, and
+    /// deletes them with the region and its clusters. It does not change routes or gateways. Not supported on Docker.
     #[block(requires_replace)]
     pub(crate) network: Value<Network>,
     /// DNS record for the ingress load balancer. Not supported on Docker.
@@ -129,9 +132,9 @@ pub(crate) struct Network {
     /// private region, it needs outbound internet access, for example through a NAT gateway.
     #[attr(required, requires_replace, validate = validators::subnet_ids)]
     pub(crate) subnet_ids: Value<BTreeMap<String, Value<String>>>,
-    /// IDs of the subnets for the public load balancers of a private region, by availability zone. Use the zones of `subnet_ids`. Each
-    /// subnet needs a route to an internet gateway and 8 free addresses. Required for `public_ingress = true`, and for clusters
-    /// with `public_endpoint = true`.
+    /// IDs of the subnets for the public load balancers of a private region, by availability zone. Use the zones of `subnet_ids`.
+    /// Each subnet needs a route to an internet gateway and 8 free addresses. Required for `public_ingress = true`, and for
+    /// clusters with `public_endpoint = true`.
     #[attr(optional, requires_replace, validate = validators::subnet_ids)]
     pub(crate) public_subnet_ids: Value<BTreeMap<String, Value<String>>>,
 }

@@ -1,7 +1,7 @@
 //! Plans of `inferadb_region`.
 //!
-//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and `topology` those of private regions. Checks pass while a value that they
-//! need is unknown. Terraform repeats them when it is known.
+//! `config` has the checks that need only the configuration, `cloud` those that read the cloud, and `topology` those of private
+//! regions. Checks pass while a value that they need is unknown. Terraform repeats them when it is known.
 
 mod cloud;
 mod config;
@@ -170,8 +170,8 @@ fn has_same_id(prior: &RegionModel, config: &RegionModel) -> bool {
         && cloud_region(config).ok().flatten() == region_id(prior).ok().map(|id| id.cloud_region)
 }
 
-/// Returns the attribute whose change replaces the region, if the new region has the same `id`. Terraform then does not replace the
-/// clusters and backup stores in it.
+/// Returns the attribute whose change replaces the region, if the new region has the same `id`. Terraform then does not replace
+/// the clusters and backup stores in it.
 fn replacement_with_same_id(prior: &RegionModel, config: &RegionModel) -> Option<&'static str> {
     if !has_same_id(prior, config) {
         None
@@ -185,8 +185,8 @@ fn replacement_with_same_id(prior: &RegionModel, config: &RegionModel) -> Option
     }
 }
 
-/// Keeps `provider_region` as it is in the state if the configuration has another name for the same region. Otherwise replaces the
-/// resource.
+/// Keeps `provider_region` as it is in the state if the configuration has another name for the same region. Otherwise replaces
+/// the resource.
 fn plan_provider_region(
     cx: &PlanContext<ProviderData>,
     prior: &RegionModel,

@@ -1,4 +1,5 @@
-//! Compares how long it takes to generate 100 control-plane configs with Talos' own library. Fails if the provider is not much faster.
+//! Compares how long it takes to generate 100 control-plane configs with Talos' own library. Fails if the provider is not much
+//! faster.
 //!
 //! Run it with `make bench`, which builds programs with the library.
 

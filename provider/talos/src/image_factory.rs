@@ -79,7 +79,8 @@ impl ImageFactory {
         Ok(extensions.into_iter().map(|extension| extension.name).collect())
     }
 
-    /// Creates the schematic with these extensions, unless it exists. Returns its ID. Does not check whether the extensions exist.
+    /// Creates the schematic with these extensions, unless it exists. Returns its ID. Does not check whether the extensions
+    /// exist.
     pub async fn create_schematic(&self, extensions: &BTreeSet<String>) -> Result<String, Error> {
         let schematic = json!({ "customization": { "systemExtensions": { "officialExtensions": extensions } } });
         let response = http::post(&self.host, "/schematics", schematic.to_string(), TIMEOUT).await?;

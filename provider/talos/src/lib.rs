@@ -1,5 +1,5 @@
-//! Talos Linux clusters, independent of Terraform's protocol and of any cloud. Some messages name attributes of the provider, such as
-//! `talos_version`, because its users read them.
+//! Talos Linux clusters, independent of Terraform's protocol and of any cloud. Some messages name attributes of the provider,
+//! such as `talos_version`, because its users read them.
 //!
 //! - [`secrets`] and [`pki`]: the secrets of a cluster; [`credentials`]: `talosconfig` and `kubeconfig`
 //! - [`config`]: generates machine configs; [`patch`] changes them, [`validate`] checks them, [`schema`] knows their fields

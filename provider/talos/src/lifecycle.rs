@@ -47,8 +47,8 @@ pub type Progress<'a> = dyn Fn(&str) + Send + Sync + 'a;
 
 /// An operation on a running cluster, such as an upgrade: its connections, its deadline, and where its progress goes.
 ///
-/// The procedures are its methods. A parameter `node` or `address` is the address of a node's Talos API, and `name` is the name of the node in
-/// Kubernetes.
+/// The procedures are its methods. A parameter `node` or `address` is the address of a node's Talos API, and `name` is the name
+/// of the node in Kubernetes.
 #[derive(Clone)]
 pub struct Operation<'a> {
     /// The Talos API of every node.

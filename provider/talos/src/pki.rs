@@ -121,7 +121,8 @@ pub(crate) struct ClientCertificate<'a> {
     pub(crate) key_encipherment: bool,
 }
 
-/// Generates a key of the same type as the CA's, and signs a client certificate for it. `what` describes the certificate in errors.
+/// Generates a key of the same type as the CA's, and signs a client certificate for it. `what` describes the certificate in
+/// errors.
 pub(crate) fn sign_client_certificate(
     ca: &CertificateAndKey,
     client: &ClientCertificate<'_>,

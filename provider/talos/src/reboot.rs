@@ -1,15 +1,16 @@
 //! Decides whether a config change requires a reboot.
 //!
-//! Up to v1.13, Talos refuses to make some changes without a reboot (`CanApplyImmediate` of its runtime). Others it accepts, but they take
-//! effect only at the next boot, because services read them when they start. Since v1.14, it accepts every change. The Talos documentation
-//! lists those that wait for a boot in "Edit Machine Configuration", section "Changes which might need a reboot".
+//! Up to v1.13, Talos refuses to make some changes without a reboot (`CanApplyImmediate` of its runtime). Others it accepts, but
+//! they take effect only at the next boot, because services read them when they start. Since v1.14, it accepts every change. The
+//! Talos documentation lists those that wait for a boot in "Edit Machine Configuration", section "Changes which might need a
+//! reboot".
 
 use crate::config::{Documents, MachineConfig};
 use crate::value::{ConfigValue, Map};
 use crate::version::TalosVersion;
 
-/// Fields of `machine` that take effect without a reboot, with the first minor version for which this is true. Exceptions within `kernel` and
-/// `registries` are below.
+/// Fields of `machine` that take effect without a reboot, with the first minor version for which this is true. Exceptions within
+/// `kernel` and `registries` are below.
 const MACHINE_FIELDS: [(&str, u16); 20] = [
     ("ca", 8),
     ("acceptedCAs", 8),
@@ -43,7 +44,8 @@ const RESTARTS_CONTAINERD: u16 = 14;
 /// The kind of document that configures a volume of Talos, which also exists without the document.
 const SYSTEM_VOLUME: &str = "VolumeConfig";
 
-/// Kinds of documents for volumes, with the fields that Talos reads only when it opens the volume: at boot, or when the volume is new.
+/// Kinds of documents for volumes, with the fields that Talos reads only when it opens the volume: at boot, or when the volume is
+/// new.
 const VOLUMES: [(&str, &[&str]); 4] = [
     (SYSTEM_VOLUME, &["provisioning", "encryption", "mount"]),
     ("UserVolumeConfig", &["provisioning", "encryption"]),

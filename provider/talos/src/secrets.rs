@@ -101,8 +101,8 @@ impl SecretsBundle {
         Self::with_service_account_key(pki::generate_service_account_key()?)
     }
 
-    /// Generates secrets within milliseconds, to check configs and their size. No cluster can use them: instead of the RSA key, they have
-    /// random bytes of the same length.
+    /// Generates secrets within milliseconds, to check configs and their size. No cluster can use them: instead of the RSA key,
+    /// they have random bytes of the same length.
     pub fn placeholder() -> Result<Self, SecretsError> {
         Self::with_service_account_key(pki::placeholder_service_account_key()?)
     }

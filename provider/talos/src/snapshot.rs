@@ -1,7 +1,7 @@
 //! Snapshots of etcd: its database, followed by the SHA-256 of the database.
 //!
-//! etcd checks the hash when it restores a snapshot (`etcdutl/snapshot/v3_snapshot.go`). A copy of the database from the disk of a node has
-//! none.
+//! etcd checks the hash when it restores a snapshot (`etcdutl/snapshot/v3_snapshot.go`). A copy of the database from the disk of
+//! a node has none.
 
 use aws_lc_rs::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 

@@ -30,8 +30,8 @@ impl fmt::Display for Step {
     }
 }
 
-/// Returns the steps from one pair of versions to another. Empty if `to` has an older version of Talos or Kubernetes than `from`, or if Talos
-/// does not support the Kubernetes version in one of the pairs.
+/// Returns the steps from one pair of versions to another. Empty if `to` has an older version of Talos or Kubernetes than `from`,
+/// or if Talos does not support the Kubernetes version in one of the pairs.
 pub fn steps(from: (&TalosVersion, &KubernetesVersion), to: (&TalosVersion, &KubernetesVersion)) -> Vec<Step> {
     let is_supported = |(talos, kubernetes): (&TalosVersion, &KubernetesVersion)| talos.check_kubernetes(kubernetes).is_ok();
     if from.0 > to.0 || from.1 > to.1 || !is_supported(from) || !is_supported(to) {

@@ -2,8 +2,8 @@
 //! [`forbidden_on_workers()`] for settings that Talos' API accepts, but that do not work.
 //!
 //! Talos does not start its API on a node whose user data is invalid, so configs are validated before any machine is created.
-//! [`validate`] never rejects a config that Talos accepts. It checks only what `config::generate` or a patch can get wrong. Source:
-//! the `Validate` and `V1Alpha1ConflictValidate` methods of Talos' config types, in the mode `cloud`.
+//! [`validate`] never rejects a config that Talos accepts. It checks only what `config::generate` or a patch can get wrong.
+//! Source: the `Validate` and `V1Alpha1ConflictValidate` methods of Talos' config types, in the mode `cloud`.
 
 mod cluster;
 mod conflicts;
@@ -34,7 +34,8 @@ pub struct Violation {
     pub message: String,
 }
 
-/// Returns what this Talos version rejects in a config: all invalid settings, and the first unknown field or wrong type of each document.
+/// Returns what this Talos version rejects in a config: all invalid settings, and the first unknown field or wrong type of each
+/// document.
 pub fn validate(config: &MachineConfig, version: &TalosVersion) -> Vec<Violation> {
     let documents = config.documents();
     let mut validator = Validator { documents, minor: version.minor(), violations: Vec::new() };

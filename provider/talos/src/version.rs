@@ -85,7 +85,8 @@ impl TalosVersion {
         self.0.minor
     }
 
-    /// Returns the minor version of the etcd 3 that this version installs (`DefaultEtcdVersion` in Talos' `pkg/machinery/constants`).
+    /// Returns the minor version of the etcd 3 that this version installs (`DefaultEtcdVersion` in Talos'
+    /// `pkg/machinery/constants`).
     pub fn etcd_minor(&self) -> u16 {
         match self.minor() {
             ..=10 => 5,
@@ -94,7 +95,8 @@ impl TalosVersion {
         }
     }
 
-    /// Returns whether a node with this version installs another one without a reboot. Earlier ones reboot as soon as the installer ends.
+    /// Returns whether a node with this version installs another one without a reboot. Earlier ones reboot as soon as the
+    /// installer ends.
     pub fn installs_for_next_boot(&self) -> bool {
         self.0.minor >= 13
     }

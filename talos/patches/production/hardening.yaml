@@ -1,5 +1,5 @@
-# Hardening beyond Talos' defaults (TLS 1.3, no profiling, no anonymous access, seccomp profiles, KSPP kernel parameters). Staging uses it
-# too, so that problems show up there first.
+# Hardening beyond Talos' defaults (TLS 1.3, no profiling, no anonymous access, seccomp profiles, KSPP kernel parameters). Staging
+# uses it too, so that problems show up there first.
 machine:
   sysctls:
     # Ignore ICMP redirects and source routing.

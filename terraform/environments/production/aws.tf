@@ -1,5 +1,5 @@
-# AWS resources for the workloads: IAM roles, buckets for logs, traces and metrics, Tailscale routers and a budget. terraform/account
-# creates the DNS zone and the bucket for the state.
+# AWS resources for the workloads: IAM roles, buckets for logs, traces and metrics, Tailscale routers and a budget.
+# terraform/account creates the DNS zone and the bucket for the state.
 
 provider "aws" {
   # For resources without a region, such as IAM and budgets. All others set their own.
@@ -62,7 +62,8 @@ module "observability" {
   }
 }
 
-# Two routers per region, in different zones. They route to nodes and to the API load balancer: pods and services are in Cilium's tunnel.
+# Two routers per region, in different zones. They route to nodes and to the API load balancer: pods and services are in Cilium's
+# tunnel.
 module "tailscale" {
   source   = "../../modules/tailscale-subnet-router"
   for_each = var.tailscale == null ? {} : local.regions

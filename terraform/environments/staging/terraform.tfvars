@@ -6,7 +6,8 @@
 #   allowed_account_ids = ["123456789012"]
 #   etcd_snapshots      = { bucket = "example-etcd-snapshots" }
 #
-# It overrides this file, so also set `dns_zone`, `costs` and, if the bucket names are taken, `bucket_prefix`. See terraform/README.md.
+# It overrides this file, so also set `dns_zone`, `costs` and, if the bucket names are taken, `bucket_prefix`. See
+# terraform/README.md.
 
 regions = {
   nyc1 = { cidr_block = "10.30.0.0/16", pod_cidr = "10.130.0.0/16", service_cidr = "10.230.0.0/16", failover = "PRIMARY" }

@@ -3,7 +3,8 @@ locals {
   partition = split(":", var.oidc_provider_arn)[1]
   account   = split(":", var.oidc_provider_arn)[4]
 
-  # aws/aws-node-termination-handler, pkg/monitor/sqsevent/sqs-monitor.go. Events have no tags, so the handler selects its cluster's instances.
+  # aws/aws-node-termination-handler, pkg/monitor/sqsevent/sqs-monitor.go. Events have no tags, so the handler selects its
+  # cluster's instances.
   events = {
     hook      = { source = ["aws.autoscaling"], detail-type = ["EC2 Instance-terminate Lifecycle Action"] }
     rebalance = { source = ["aws.ec2"], detail-type = ["EC2 Instance Rebalance Recommendation"] }

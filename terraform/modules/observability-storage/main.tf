@@ -60,8 +60,8 @@ resource "aws_s3_bucket_policy" "this" {
   depends_on = [aws_s3_bucket_public_access_block.this]
 }
 
-# The stores delete expired objects themselves. This rule deletes what they missed, and must not run first: queries fail if an indexed
-# object is missing.
+# The stores delete expired objects themselves. This rule deletes what they missed, and must not run first: queries fail if an
+# indexed object is missing.
 resource "aws_s3_bucket_lifecycle_configuration" "this" {
   for_each = local.buckets
 

@@ -100,8 +100,8 @@ module "backup" {
 }
 
 locals {
-  # Nodes that FoundationDB's coordinators need, one each. A majority survives the failure of one node in `double`, of two in `triple`, and
-  # of a zone and one more node in `three_data_hall`.
+  # Nodes that FoundationDB's coordinators need, one each. A majority survives the failure of one node in `double`, of two in
+  # `triple`, and of a zone and one more node in `three_data_hall`.
   minimum_database_nodes = { single = 1, double = 3, triple = 5, three_data_hall = 9 }
 
   # Required in `settings`, so that `cluster_settings` has the same keys in every cluster.

@@ -1,7 +1,8 @@
-# States contain the clusters' secrets in plain text. The bucket is therefore encrypted with its own key, private and only accessible over
-# TLS. It is versioned because a cluster cannot be changed without its state.
+# States contain the clusters' secrets in plain text. The bucket is therefore encrypted with its own key, private and only
+# accessible over TLS. It is versioned because a cluster cannot be changed without its state.
 #
-# `terraform destroy` fails and deletes nothing. Without the key, nobody could read the states in the bucket, including their old versions.
+# `terraform destroy` fails and deletes nothing. Without the key, nobody could read the states in the bucket, including their old
+# versions.
 
 resource "aws_kms_key" "this" {
   description             = "Terraform state of InferaDB in ${var.bucket}"

@@ -1,4 +1,5 @@
-# Each policy has the calls that the version in versions.yaml makes with the settings of the GitOps tree. The comments name their source files.
+# Each policy has the calls that the version in versions.yaml makes with the settings of the GitOps tree. The comments name their
+# source files.
 
 locals {
   partition = split(":", var.oidc_provider_arn)[1]
@@ -42,8 +43,8 @@ locals {
       },
     ]
 
-    # kubernetes/autoscaler, cluster-autoscaler/cloudprovider/aws/{aws_wrapper,aws_util}.go. It only reads the launch template of a group
-    # that does not list its instance types.
+    # kubernetes/autoscaler, cluster-autoscaler/cloudprovider/aws/{aws_wrapper,aws_util}.go. It only reads the launch template of
+    # a group that does not list its instance types.
     cluster-autoscaler = [
       {
         Sid      = "Find"
@@ -78,7 +79,8 @@ locals {
         ]
         Resource = "*"
       },
-      # This refuses the dry run with which the driver asks for IOPS limits, because it has no tag. The driver then uses built-in limits.
+      # This refuses the dry run with which the driver asks for IOPS limits, because it has no tag. The driver then uses built-in
+      # limits.
       {
         Sid       = "Create"
         Action    = ["ec2:CreateVolume"]

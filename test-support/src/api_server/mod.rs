@@ -25,8 +25,8 @@ pub struct ApiServer {
 }
 
 impl ApiServer {
-    /// Starts the server with additional options for `kube-apiserver`, and waits until it has a certificate. The folder can contain files
-    /// for these options, and the data of an earlier etcd in `etcd`.
+    /// Starts the server with additional options for `kube-apiserver`, and waits until it has a certificate. The folder can
+    /// contain files for these options, and the data of an earlier etcd in `etcd`.
     pub fn start(folder: TempDir, options: &[(&str, &str)]) -> Self {
         let path = |name: &str| folder.path().join(name);
         let [store, peers, port] = free_ports();

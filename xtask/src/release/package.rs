@@ -1,5 +1,5 @@
-//! Packages the provider for the Terraform and OpenTofu registries (developer.hashicorp.com/terraform/registry/providers/publishing), and
-//! the plugin for `flux plugin install`.
+//! Packages the provider for the Terraform and OpenTofu registries
+//! (developer.hashicorp.com/terraform/registry/providers/publishing), and the plugin for `flux plugin install`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,8 @@ pub(super) struct Args {
     /// The tag of the release. It must match the version in Cargo.toml
     #[arg(long, default_value = TAG)]
     tag: String,
-    /// Has a folder for each platform, such as `linux_amd64`, with both programs. For Windows, only `flux-inferadb.exe` is packaged
+    /// Has a folder for each platform, such as `linux_amd64`, with both programs. For Windows, only `flux-inferadb.exe` is
+    /// packaged
     #[arg(long, value_name = "FOLDER", default_value = PROGRAMS_FOLDER)]
     programs: PathBuf,
     /// Where the release goes. Its folders `provider` and `plugin` are replaced

@@ -1,5 +1,5 @@
-//! Provides the programs and files that tests use in `.build`: a link to an installed program if its version fits, or else a build
-//! of the pinned version. [`catalog`] lists them.
+//! Provides the programs and files that tests use in `.build`: a link to an installed program if its version fits, or else a
+//! build of the pinned version. [`catalog`] lists them.
 
 mod catalog;
 mod charts;

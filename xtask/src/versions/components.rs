@@ -1,7 +1,7 @@
 //! Where the version of each component of `versions.yaml` is written.
 //!
-//! Tests are not listed: they name versions for their own reasons, such as an upgrade from one to another. Generated files and Go modules
-//! are in `steps`, because other programs write them.
+//! Tests are not listed: they name versions for their own reasons, such as an upgrade from one to another. Generated files and Go
+//! modules are in `steps`, because other programs write them.
 
 use super::place::Place::{self, Image, Key, Text};
 

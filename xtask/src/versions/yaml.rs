@@ -14,8 +14,8 @@ enum Parent {
     Sequence,
 }
 
-/// Returns the byte ranges of the scalars at `path` in all documents, without their quotes. `path` has keys separated by `/`, and `*` is
-/// any key or item.
+/// Returns the byte ranges of the scalars at `path` in all documents, without their quotes. `path` has keys separated by `/`, and
+/// `*` is any key or item.
 pub(super) fn find(text: &str, path: &str) -> Result<Vec<Range<usize>>> {
     let mut parents = Vec::new();
     let mut ranges = Vec::new();

@@ -28,8 +28,8 @@ fn versions(checkout: &Checkout) -> Json {
     serde_saphyr::from_str(checkout.text("versions.yaml")).unwrap()
 }
 
-/// Sets a version that another component has too, and then the next one. Returns the new lines of the second change, with the end of their
-/// file's path.
+/// Sets a version that another component has too, and then the next one. Returns the new lines of the second change, with the end
+/// of their file's path.
 fn update(component: &str, old: &str, new: &str) -> Vec<String> {
     let mut checkout = Checkout::new();
     set(&mut checkout, component, old);

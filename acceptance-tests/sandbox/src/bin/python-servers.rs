@@ -1,6 +1,7 @@
 //! Loads moto and boto3 once for all tests of a run, which would otherwise spend seconds on that each.
 //!
-//! Prints one line with the environment variables that tests need, as `NAME=VALUE NAME=VALUE`, and runs until its standard input closes.
+//! Prints one line with the environment variables that tests need, as `NAME=VALUE NAME=VALUE`, and runs until its standard input
+//! closes.
 
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "the output of the program")]
 

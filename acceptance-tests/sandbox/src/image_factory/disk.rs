@@ -14,7 +14,8 @@ const SIZE: usize = 5 * BLOCK_SIZE + BLOCK_SIZE / 2;
 const WRITTEN: [usize; 4] = [0, 1, 3, 5];
 /// First and last sector of the partition, which has the blocks 1 to 3.
 const PARTITION: [u64; 2] = [1024, 4095];
-/// The empty block in the free space. Talos wipes the partitions that it creates there (`volumes/partition.go`), so it can contain anything.
+/// The empty block in the free space. Talos wipes the partitions that it creates there (`volumes/partition.go`), so it can
+/// contain anything.
 const FREE: usize = 4;
 
 /// What a disk image contains.

@@ -42,7 +42,8 @@ impl Schematics {
         id
     }
 
-    /// Creates a schematic from YAML or JSON. Returns its ID and its canonical form. Like the real one, accepts extensions that do not exist.
+    /// Creates a schematic from YAML or JSON. Returns its ID and its canonical form. Like the real one, accepts extensions that
+    /// do not exist.
     pub(crate) fn create(&self, text: &[u8]) -> Result<(String, String), String> {
         let schematic: Json = serde_saphyr::from_str(&String::from_utf8_lossy(text)).map_err(|error| error.to_string())?;
         let mut value = &schematic;

@@ -37,8 +37,8 @@ impl KubeCluster {
         }
     }
 
-    /// Cordons a node, or removes the cordon, as Talos does during its own upgrade and after the next boot. Talos leaves the cordons of
-    /// others alone (`ApplyCordoned` in `internal/app/machined/pkg/controllers/k8s/node_apply.go`).
+    /// Cordons a node, or removes the cordon, as Talos does during its own upgrade and after the next boot. Talos leaves the
+    /// cordons of others alone (`ApplyCordoned` in `internal/app/machined/pkg/controllers/k8s/node_apply.go`).
     pub(crate) fn set_cordon_of_talos(&self, name: &str, cordoned: bool) {
         self.change(|store| {
             let Some(mut node) = store.get(&Key::node(name)).cloned() else { return };

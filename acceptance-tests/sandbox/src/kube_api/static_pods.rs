@@ -95,8 +95,8 @@ impl StaticPod {
             let message = format!("Back-off pulling image {image:?}: ErrImagePull: {image}: not found");
             container["state"] = json!({ "waiting": { "reason": "ImagePullBackOff", "message": message } });
         } else {
-            // The kubelet waits 10 s after the second crash in a row, and then twice as long each time, up to 5 minutes (`doBackOff` in
-            // `pkg/kubelet/kuberuntime/kuberuntime_manager.go`).
+            // The kubelet waits 10 s after the second crash in a row, and then twice as long each time, up to 5 minutes
+            // (`doBackOff` in `pkg/kubelet/kuberuntime/kuberuntime_manager.go`).
             let back_off = (10 << self.restarts.saturating_sub(1).min(5)).min(300);
             let back_off = if back_off < 60 { format!("{back_off}s") } else { format!("{}m{}s", back_off / 60, back_off % 60) };
             let message = format!("back-off {back_off} restarting failed container={component}");

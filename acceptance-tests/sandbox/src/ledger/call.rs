@@ -15,7 +15,8 @@ pub enum Plane {
     Talos,
     /// The Kubernetes API. The service is `kube-apiserver`, and the action for example `GET /readyz`.
     Kubernetes,
-    /// What a node does by itself. The service is its instance ID, and the action `boot` (after a reboot) or `install`. A fault makes it fail.
+    /// What a node does by itself. The service is its instance ID, and the action `boot` (after a reboot) or `install`. A fault
+    /// makes it fail.
     Node,
 }
 

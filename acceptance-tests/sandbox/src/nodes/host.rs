@@ -56,8 +56,8 @@ impl NodeHost {
         self.runtime().state.read().violations.clone()
     }
 
-    /// Returns each time when an etcd cluster with several voting members lost its quorum, such as `only 1 of 3 voting members run`.
-    /// Destroying a cluster is one.
+    /// Returns each time when an etcd cluster with several voting members lost its quorum, such as
+    /// `only 1 of 3 voting members run`. Destroying a cluster is one.
     pub fn quorum_losses(&self) -> Vec<String> {
         self.runtime().state.read().quorum_losses.clone()
     }
@@ -145,8 +145,8 @@ impl NodeHost {
         self.read(instance_id, |node| node.boot).unwrap_or_default()
     }
 
-    /// Makes nodes ignore connections from this computer's own address, as if Terraform had no route to a private network. Load balancers still
-    /// reach them.
+    /// Makes nodes ignore connections from this computer's own address, as if Terraform had no route to a private network. Load
+    /// balancers still reach them.
     pub fn isolate(&self) {
         self.runtime().state.update(|state| state.isolated = true);
     }

@@ -1,7 +1,7 @@
 //! Installers, which write another Talos to the disk of a node for its next boot.
 //!
-//! They come from an Image Factory as `factory.talos.dev/PLATFORM-installer/SCHEMATIC:VERSION` (`internal/frontend/http/registry.go` of
-//! siderolabs/image-factory). Sidero Labs publishes no others since v1.14.
+//! They come from an Image Factory as `factory.talos.dev/PLATFORM-installer/SCHEMATIC:VERSION`
+//! (`internal/frontend/http/registry.go` of siderolabs/image-factory). Sidero Labs publishes no others since v1.14.
 
 use serde_json::json;
 

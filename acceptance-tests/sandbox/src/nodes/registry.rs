@@ -23,7 +23,8 @@ pub(crate) fn exists(image: &str) -> bool {
     !is_kubernetes || patch().is_none_or(|patch| patch <= MAX_PATCH)
 }
 
-/// Pulls an image unless the node has it. Returns whether the image exists. Talos and Kubernetes look for a missing one for a while.
+/// Pulls an image unless the node has it. Returns whether the image exists. Talos and Kubernetes look for a missing one for a
+/// while.
 pub(crate) async fn pull(runtime: &Runtime, id: &str, image: &str) -> bool {
     let (has_image, is_missing) = {
         let state = runtime.state.read();

@@ -167,7 +167,8 @@ impl State {
         self.boot_failures.push(failure);
     }
 
-    /// Updates everything that depends on other state: etcd leaders, the readiness that nodes know, COSI resources and mirror pods.
+    /// Updates everything that depends on other state: etcd leaders, the readiness that nodes know, COSI resources and mirror
+    /// pods.
     fn reconcile(&mut self) {
         for cluster in 0..self.etcd.len() {
             let running = self.running_members(cluster);

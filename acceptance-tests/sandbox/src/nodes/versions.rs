@@ -9,8 +9,8 @@ pub(crate) fn minor(version: &str) -> u32 {
     }
 }
 
-/// Whether Talos supports a version of Kubernetes: v1.8 supports 1.26 to 1.31, and each later one starts and ends a minor version later
-/// (`pkg/machinery/compatibility` of Talos). Invalid versions count as supported.
+/// Whether Talos supports a version of Kubernetes: v1.8 supports 1.26 to 1.31, and each later one starts and ends a minor version
+/// later (`pkg/machinery/compatibility` of Talos). Invalid versions count as supported.
 pub(crate) fn supports_kubernetes(talos: &str, kubernetes: &str) -> bool {
     let (talos, kubernetes) = (minor(talos), minor(kubernetes));
     talos == u32::MAX || kubernetes == u32::MAX || (talos + 18..=talos + 23).contains(&kubernetes)
@@ -26,8 +26,8 @@ pub(crate) fn applies_without_reboot(version: &str) -> bool {
     minor(version) >= 14
 }
 
-/// Whether Talos publishes the merged settings of a component as a second resource, `final-COMPONENT`, whose version its pod has (since
-/// v1.14).
+/// Whether Talos publishes the merged settings of a component as a second resource, `final-COMPONENT`, whose version its pod has
+/// (since v1.14).
 pub(crate) fn merges_component_settings(version: &str) -> bool {
     minor(version) >= 14
 }

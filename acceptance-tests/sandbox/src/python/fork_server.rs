@@ -18,7 +18,8 @@ pub(crate) static MOTO: ForkServer = ForkServer::new("serve.py", "SANDBOX_MOTO_P
 /// Runs scripts that use boto3.
 pub(crate) static SCRIPTS: ForkServer = ForkServer::new("run_scripts.py", "SANDBOX_SCRIPTS_PORT");
 
-/// Starts the Python programs, and returns environment variables with which other processes use them instead of starting their own.
+/// Starts the Python programs, and returns environment variables with which other processes use them instead of starting their
+/// own.
 pub async fn share_servers() -> Result<Vec<(&'static str, u16)>, Error> {
     let (moto, scripts) = tokio::try_join!(MOTO.address(), SCRIPTS.address())?;
     Ok(vec![(MOTO.variable, moto.port()), (SCRIPTS.variable, scripts.port())])

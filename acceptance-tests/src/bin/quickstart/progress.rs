@@ -30,7 +30,8 @@ impl<'a> Progress<'a> {
         Self { console, sandbox, events: Events::default(), handled: BTreeSet::new(), printed: BTreeSet::new() }
     }
 
-    /// Follows a command until its output ends: Terraform's messages, calls in the sandbox's ledger, and waits in the provider's log.
+    /// Follows a command until its output ends: Terraform's messages, calls in the sandbox's ledger, and waits in the provider's
+    /// log.
     pub(crate) async fn follow(&mut self, run: &mut Run) {
         let (Some(mut messages), Some(mut log)) = (run.messages(), run.log()) else { return };
         let before = self.sandbox.ledger().newest();

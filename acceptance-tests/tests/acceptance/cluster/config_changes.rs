@@ -142,8 +142,8 @@ async fn repairs_a_single_control_plane_node_without_an_api_server(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-/// Creates a cluster, kills the provider when the first node has got a patched config, and removes the patch. Returns the instance ID of
-/// that node.
+/// Creates a cluster, kills the provider when the first node has got a patched config, and removes the patch. Returns the
+/// instance ID of that node.
 async fn interrupt_and_revert(kind: Kind, world: &World, patch: &Json) -> (Workspace, String) {
     let workspace = create_cluster(kind, world).await;
     let first = instance(&cluster(&workspace).await, "control-plane-0");

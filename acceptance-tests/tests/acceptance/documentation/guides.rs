@@ -1,11 +1,11 @@
 //! The guides in `docs/guides`: runs their commands in order, and compares the output that they show with the real one.
 //!
-//! A guide starts with the cluster of `examples/quickstart`, without the guide's changes that the example already has, such as upgrades to
-//! the current versions. Its blocks in the language
+//! A guide starts with the cluster of `examples/quickstart`, without the guide's changes that the example already has, such as
+//! upgrades to the current versions. Its blocks in the language
 //!
 //! - `diff` change `main.tf`,
-//! - `console` have commands after `$ `, each followed by its output. A line `…` stands for any lines. Without output, the command only has to
-//!   succeed. What follows `Enter a value: ` is typed.
+//! - `console` have commands after `$ `, each followed by its output. A line `…` stands for any lines. Without output, the
+//!   command only has to succeed. What follows `Enter a value: ` is typed.
 //!
 //! [`VARYING`] lists what may differ.
 

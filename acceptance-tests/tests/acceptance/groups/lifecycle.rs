@@ -235,7 +235,8 @@ async fn converts_imports_and_removes_pools(kind: Kind) {
     assert_healthy(&world, &second, 4).await;
     assert!(world.inventory().await.of("auto-scaling-group").is_empty());
 
-    // Without groups, it needs no permissions for them. Nor does it need those for policies that others add to the roles of nodes.
+    // Without groups, it needs no permissions for them. Nor does it need those for policies that others add to the roles of
+    // nodes.
     let mut policy = documented_policy();
     let optional = ["iam:DetachRolePolicy", "iam:ListAttachedRolePolicies", "iam:ListRolePolicies"];
     for statement in policy["Statement"].as_array_mut().unwrap() {

@@ -149,8 +149,8 @@ pub(super) fn policy_with_groups() -> Json {
     policy_for(&[NETWORKS, INTEGRATION, POOLS])
 }
 
-/// Asserts that a pool with one zone and one machine type has each of its settings exactly once. Its only policy is the mixed instances
-/// policy, which must name the only launch template. The role of its nodes has one policy, too.
+/// Asserts that a pool with one zone and one machine type has each of its settings exactly once. Its only policy is the mixed
+/// instances policy, which must name the only launch template. The role of its nodes has one policy, too.
 pub(super) async fn assert_configured_once(world: &World, pool: &str, place: &str) {
     let script = format!(
         r"[group] = groups('{pool}')

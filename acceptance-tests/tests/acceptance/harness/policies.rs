@@ -18,10 +18,11 @@ pub(crate) const SNAPSHOTS: &str = "Snapshots of etcd";
 pub(crate) const BACKUPS: &str = "Backup stores";
 pub(crate) const POOLS: &str = "Spot and autoscaling pools";
 
-/// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied ones, such as `iam:PassRole` for a
-/// new instance, are there: the sandbox records all permissions that a call needs.
+/// Permissions, as `SID ACTION`, that the comparison does not expect in the ledger. Other implied ones, such as `iam:PassRole`
+/// for a new instance, are there: the sandbox records all permissions that a call needs.
 const NOT_RECORDED: [&str; 2] = [
-    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this permission and the next are needed.
+    // Auto Scaling creates the role by itself. `explains_why_nodes_cannot_be_launched` shows that this permission and the next
+    // are needed.
     "FirstGroupOfTheAccount iam:CreateServiceLinkedRole",
     // Only with `autoscaling_role_arn`.
     "OwnServiceLinkedRole iam:PassRole",
@@ -57,7 +58,8 @@ fn recorded(world: &World, key: &str) -> BTreeSet<String> {
     calls.iter().filter_map(|call| call.detail[key].as_array()).flatten().map(|it| it.as_str().unwrap().to_owned()).collect()
 }
 
-/// Asserts that the provider used every permission of a policy, and that no call was denied. That includes calls whose errors it ignores.
+/// Asserts that the provider used every permission of a policy, and that no call was denied. That includes calls whose errors it
+/// ignores.
 #[track_caller]
 pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
     let (used, denied) = (recorded(world, "Allowed"), recorded(world, "Denied"));

@@ -25,8 +25,8 @@ pub(crate) struct Sent {
 }
 
 impl World {
-    /// Applies the configuration, and kills the provider after the first matching request was executed and before its response. Panics
-    /// if there is no such request.
+    /// Applies the configuration, and kills the provider after the first matching request was executed and before its response.
+    /// Panics if there is no such request.
     ///
     /// ```ignore
     /// // After the tag `deletion-protection`, and before the next request.
@@ -39,15 +39,16 @@ impl World {
         assert_ne!(outcome.code, Some(0), "{}", outcome.report());
     }
 
-    /// Applies the saved plan, and kills the process like [`World::signal_at`]. Returns `None` if the apply ended without such a request.
+    /// Applies the saved plan, and kills the process like [`World::signal_at`]. Returns `None` if the apply ended without such a
+    /// request.
     pub(crate) async fn kill_planned_apply_at(&self, workspace: &Workspace, signal: Signal, at: Matcher) -> Option<Sent> {
         let (outcome, sent) = self.signal_at(workspace, &["apply", "-json", "plan"], signal, at).await;
         assert_eq!(outcome.code == Some(0), sent.is_none(), "{}", outcome.report());
         sent
     }
 
-    /// Applies the saved plan, and kills Terraform or the provider in the middle of the given part of its requests. Returns whether it did:
-    /// the client can cancel the request, and then nothing is killed.
+    /// Applies the saved plan, and kills Terraform or the provider in the middle of the given part of its requests. Returns
+    /// whether it did: the client can cancel the request, and then nothing is killed.
     pub(crate) async fn kill_planned_apply_in_part(
         &self,
         workspace: &Workspace,
@@ -61,8 +62,8 @@ impl World {
         self.kill_planned_apply_at(workspace, signal, at).await.is_some()
     }
 
-    /// Runs a Terraform command, and sends the signal after the first matching request was executed and before its response. After
-    /// SIGKILL, the response is lost. Returns `None` if the command ended without such a request.
+    /// Runs a Terraform command, and sends the signal after the first matching request was executed and before its response.
+    /// After SIGKILL, the response is lost. Returns `None` if the command ended without such a request.
     pub(crate) async fn signal_at(
         &self,
         workspace: &Workspace,

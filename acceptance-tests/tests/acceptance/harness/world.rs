@@ -15,7 +15,8 @@ use super::engine::{Engine, OLDER_TALOS, required};
 
 /// Label of containers with their address in the region's network.
 const ADDRESS: &str = "inferadb.com/address";
-/// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's CAs takes a debug build 0.1 s each time.
+/// The only CA that the provider trusts in the sandbox. It has signed nothing. Reading the system's CAs takes a debug build 0.1 s
+/// each time.
 const TRUSTED_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/acceptance/harness/unused-ca.crt");
 /// Timeout of Terraform commands with real nodes, which pull images.
 const REAL_NODES: Duration = Duration::from_mins(30);

@@ -114,7 +114,8 @@ async fn instance_profiles_change_in_place(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let (instances, managed) = (world.inventory().await.machines(), profiles(&world).await);
 
-    // Somebody creates a profile of their own, attaches a policy to a role of the provider's, and removes that role from its profile.
+    // Somebody creates a profile of their own, attaches a policy to a role of the provider's, and removes that role from its
+    // profile.
     let script = format!(
         "iam = boto3.client('iam')\niam.create_role(RoleName='nodes', AssumeRolePolicyDocument='{{}}')\n\
          iam.create_instance_profile(InstanceProfileName='nodes')\n\

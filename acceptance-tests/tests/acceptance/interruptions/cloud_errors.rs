@@ -1,4 +1,5 @@
-//! If the cloud refuses a request, the apply shows the cloud's message and keeps what exists in the state. The next apply resumes it.
+//! If the cloud refuses a request, the apply shows the cloud's message and keeps what exists in the state. The next apply resumes
+//! it.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;

@@ -15,8 +15,8 @@ use crate::harness::world::{Cloud, World};
 /// Maximum time until the provider stops after Terraform was killed.
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Kills the process at up to ten requests that are evenly spread over the apply, from the first to the last. `which` selects some of
-/// them, so that several tests can share them.
+/// Kills the process at up to ten requests that are evenly spread over the apply, from the first to the last. `which` selects
+/// some of them, so that several tests can share them.
 async fn resumes_after_kills(
     (kind, cloud): (Kind, Cloud),
     signal: Signal,
@@ -76,8 +76,8 @@ async fn resumes_after_kills(
 
         let existing = world.inventory().await.machines();
         let mut second = workspace.apply().await.unwrap();
-        // OpenTofu does not always write its state at once. If it is killed, it can lose finished resources: the region, and then the
-        // cluster in it. Each needs an import.
+        // OpenTofu does not always write its state at once. If it is killed, it can lose finished resources: the region, and then
+        // the cluster in it. Each needs an import.
         for _ in 0..2 {
             if second.code == Some(0) {
                 break;

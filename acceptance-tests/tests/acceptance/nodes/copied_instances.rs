@@ -9,8 +9,8 @@ use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
-/// Copies an instance as "Launch more like this" in the EC2 console does: with its tags, but another client token. Prints the IDs of the
-/// copies. One of them has a lower ID than the original, so that the provider cannot choose by ID.
+/// Copies an instance as "Launch more like this" in the EC2 console does: with its tags, but another client token. Prints the IDs
+/// of the copies. One of them has a lower ID than the original, so that the provider cannot choose by ID.
 const COPY: &str = r#"
 ec2 = boto3.client("ec2")
 original = ec2.describe_instances(InstanceIds=["ORIGINAL"])["Reservations"][0]["Instances"][0]

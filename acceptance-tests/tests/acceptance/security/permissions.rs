@@ -1,7 +1,7 @@
 //! The IAM policies in `docs/guides/aws-permissions.md` equal the calls of the provider.
 //!
-//! A test allows only the policies that it needs, and causes each of their calls. The policies for images, snapshots, backup stores and
-//! pools are compared in the tests of those features.
+//! A test allows only the policies that it needs, and causes each of their calls. The policies for images, snapshots, backup
+//! stores and pools are compared in the tests of those features.
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -68,8 +68,8 @@ tables = boto3.client("ec2").describe_route_tables()["RouteTables"]
 print(sorted(len(table["Associations"]) for table in tables if table.get("Tags")))
 "#;
 
-/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy, an inline policy and a permissions
-/// boundary. Removes the audience of the OIDC provider.
+/// Gives the instance `WORKER` the profile of the control plane, and that profile's role a managed policy, an inline policy and a
+/// permissions boundary. Removes the audience of the OIDC provider.
 const CHANGE_ROLES: &str = r#"
 ec2, iam = boto3.client("ec2"), boto3.client("iam")
 found = ec2.describe_iam_instance_profile_associations(Filters=[{"Name": "instance-id", "Values": ["WORKER"]}])

@@ -26,7 +26,8 @@ const PLACES: &[&str] = &[
     "/KubeServiceAccountConfig/issuer/privateKey",
 ];
 
-/// The first lines of an RSA key with 4,096 bits contain only its modulus (RFC 8017, A.1.2), which is public and is in `oidc_documents`.
+/// The first lines of an RSA key with 4,096 bits contain only its modulus (RFC 8017, A.1.2), which is public and is in
+/// `oidc_documents`.
 const MODULUS_LINES: usize = 10;
 
 /// Returns all secrets in all encodings, by a name for failures.

@@ -125,7 +125,8 @@ async fn upgrades_two_minor_versions_on_docker(kind: Kind) {
     upgrades_two_minor_versions(kind, Cloud::Docker).await;
 }
 
-/// Applies the configuration, and kills the provider when it has sent this many configs. Each one is sent twice: first as a dry run.
+/// Applies the configuration, and kills the provider when it has sent this many configs. Each one is sent twice: first as a dry
+/// run.
 async fn kill_after(world: &World, workspace: &Workspace, configs: u32) {
     let (terraform, mut started) = watch::channel(None);
     world.ledger().on_answer(Matcher::talos("ApplyConfiguration").after(2 * configs - 1), true, move |_| async move {

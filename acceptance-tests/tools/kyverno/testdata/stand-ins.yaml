@@ -1,6 +1,6 @@
-# Pods that the tests cannot build: those of charts that no Go module contains, and those that an operator creates without a template.
-# Each has the fields that the policies read, as its chart or operator sets them with our values. Check them when you update the release
-# that the annotation names.
+# Pods that the tests cannot build: those of charts that no Go module contains, and those that an operator creates without a
+# template. Each has the fields that the policies read, as its chart or operator sets them with our values. Check them when you
+# update the release that the annotation names.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,4 +1,5 @@
-# What all Canaries have in common. `revertOnDeletion` stays off: its finalizer waits for the Deployment, which the standby role deletes too.
+# What all Canaries have in common. `revertOnDeletion` stays off: its finalizer waits for the Deployment, which the standby role
+# deletes too.
 apiVersion: flagger.app/v1beta1
 kind: Canary
 metadata:

@@ -1,6 +1,6 @@
 # Canary pods are named TARGET-HASH-SUFFIX. Primary pods, TARGET-primary-HASH-SUFFIX, do not match the patterns below.
-# Each query returns 0 without traffic. It returns nothing if Prometheus cannot see the canary, which Flagger counts as a failed check.
-# As the gateway sees them: 5xx responses, resets and timeouts. It needs the EnvoyProxy's `enablePerEndpointStats`.
+# Each query returns 0 without traffic. It returns nothing if Prometheus cannot see the canary, which Flagger counts as a failed
+# check. As the gateway sees them: 5xx responses, resets and timeouts. It needs the EnvoyProxy's `enablePerEndpointStats`.
 apiVersion: flagger.app/v1beta1
 kind: MetricTemplate
 metadata:

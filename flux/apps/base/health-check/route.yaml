@@ -1,5 +1,5 @@
-# Route 53 fails over when /healthz fails. Only a ready engine can answer it, so a standby region is unhealthy. There, the Service is
-# missing and the gateway answers 500: Flux must not wait for this route's conditions. Do not attach a rate limit to it.
+# Route 53 fails over when /healthz fails. Only a ready engine can answer it, so a standby region is unhealthy. There, the Service
+# is missing and the gateway answers 500: Flux must not wait for this route's conditions. Do not attach a rate limit to it.
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:

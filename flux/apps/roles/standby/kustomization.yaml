@@ -1,4 +1,5 @@
-# The standby database is locked, so engine and control could never become ready. Kubernetes deletes what Flagger created with each Canary.
+# The standby database is locked, so engine and control could never become ready. Kubernetes deletes what Flagger created with
+# each Canary.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

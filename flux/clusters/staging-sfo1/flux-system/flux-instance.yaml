@@ -1,4 +1,5 @@
-# Flux as flux-operator installs it, and the directory that it syncs. Only `sync` and patches for its source differ between clusters.
+# Flux as flux-operator installs it, and the directory that it syncs. Only `sync` and patches for its source differ between
+# clusters.
 apiVersion: fluxcd.controlplane.io/v1
 kind: FluxInstance
 metadata:

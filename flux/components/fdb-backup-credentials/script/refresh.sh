@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Keeps a session of the pod's IAM role in FoundationDB's credentials file. If a refresh fails, the script exits and the kubelet restarts it.
-# The file then keeps the last session.
+# Keeps a session of the pod's IAM role in FoundationDB's credentials file. If a refresh fails, the script exits and the kubelet
+# restarts it. The file then keeps the last session.
 #
-# FoundationDB reads `api_key`, `secret` and `token` of the account `@HOST` for each new connection, and reuses a connection for at most two
-# minutes (apple/foundationdb 7.3.79, `updateSecret_impl` in fdbclient/S3BlobStore.actor.cpp).
+# FoundationDB reads `api_key`, `secret` and `token` of the account `@HOST` for each new connection, and reuses a connection for
+# at most two minutes (apple/foundationdb 7.3.79, `updateSecret_impl` in fdbclient/S3BlobStore.actor.cpp).
 set -euo pipefail
 
 : "${AWS_ROLE_ARN:?is not set. The pod identity webhook sets it for service accounts with the annotation eks.amazonaws.com/role-arn.}"

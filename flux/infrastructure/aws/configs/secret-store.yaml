@@ -1,4 +1,5 @@
-# The key `engine` is the secret `inferadb/ENVIRONMENT/engine` in the cluster's region. Without `auth`, the controller uses its IAM role.
+# The key `engine` is the secret `inferadb/ENVIRONMENT/engine` in the cluster's region. Without `auth`, the controller uses its
+# IAM role.
 apiVersion: external-secrets.io/v1
 kind: ClusterSecretStore
 metadata:

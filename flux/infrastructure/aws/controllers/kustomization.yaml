@@ -10,7 +10,8 @@ resources:
   - tailscale-operator
 patches:
   - path: external-secrets/role.yaml
-  # The role for DNS challenges. cert-manager mounts its token itself, because the pod identity webhook needs a certificate from it.
+  # The role for DNS challenges. cert-manager mounts its token itself, because the pod identity webhook needs a certificate from
+  # it.
   - patch: |
       apiVersion: helm.toolkit.fluxcd.io/v2
       kind: HelmRelease

@@ -1,5 +1,5 @@
-# The operator runs `fdbbackup` itself. This adds the parts of flux/components/fdb-backup-credentials/pod.yaml, for which the chart has no
-# values. The credentials come from an ordinary container, so that the operator also starts while STS refuses them.
+# The operator runs `fdbbackup` itself. This adds the parts of flux/components/fdb-backup-credentials/pod.yaml, for which the
+# chart has no values. The credentials come from an ordinary container, so that the operator also starts while STS refuses them.
 - op: add
   path: /spec/values/serviceAccount/annotations
   value:

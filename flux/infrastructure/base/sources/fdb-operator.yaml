@@ -1,4 +1,5 @@
-# The chart is only published in Git. Its `crds` are symbolic links, which Flux leaves out, so the second source copies their targets.
+# The chart is only published in Git. Its `crds` are symbolic links, which Flux leaves out, so the second source copies their
+# targets.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
 metadata:

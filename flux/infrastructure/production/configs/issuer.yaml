@@ -1,4 +1,5 @@
-# DNS challenges, because HTTP challenges only reach the active region. cert-manager uses its IAM role (aws/controllers/kustomization.yaml).
+# DNS challenges, because HTTP challenges only reach the active region. cert-manager uses its IAM role
+# (aws/controllers/kustomization.yaml).
 apiVersion: cert-manager.io/v1
 kind: ClusterIssuer
 metadata:

@@ -21,8 +21,8 @@ const MAX_ALTERNATIVES: usize = 1000;
 /// Sources by their alias.
 type Aliases = BTreeMap<String, Arc<Artifact>>;
 
-/// Whether a generator creates an ExternalArtifact of this name. For a generator with a `pathPattern`, that depends on the folders
-/// of its source, so the answer is `true`.
+/// Whether a generator creates an ExternalArtifact of this name. For a generator with a `pathPattern`, that depends on the
+/// folders of its source, so the answer is `true`.
 pub(crate) fn may_create(generator: &Object, name: &str) -> bool {
     let spec = &generator.0["spec"];
     spec["pathPattern"].is_string() || templates(spec).any(|artifact| artifact["name"] == name)
@@ -136,8 +136,8 @@ impl<'o> Operation<'o> {
         Ok(Operation { source, from, to, excluded, merges: text("strategy") == "Merge" })
     }
 
-    /// Whether a pattern excludes a file, or one of its folders whose path has at least `min_length` bytes. Patterns can also start
-    /// at the folder `base`.
+    /// Whether a pattern excludes a file, or one of its folders whose path has at least `min_length` bytes. Patterns can also
+    /// start at the folder `base`.
     fn excludes(&self, file: &str, min_length: usize, base: &str) -> bool {
         let ends = file.match_indices('/').map(|(end, _)| end).chain([file.len()]).filter(|end| *end >= min_length);
         ends.map(|end| &file[..end]).any(|path| {

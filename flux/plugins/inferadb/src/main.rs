@@ -1,4 +1,5 @@
-//! `flux inferadb`, a plugin of the Flux CLI that works on all clusters of a repository, without a cluster. Only `schemas` uses the network.
+//! `flux inferadb`, a plugin of the Flux CLI that works on all clusters of a repository, without a cluster. Only `schemas` uses
+//! the network.
 //!
 //! `cli` parses the arguments and `commands` runs the command. Most commands build the clusters first (`fleet`): starting at a
 //! cluster's root Kustomization (`clusters`), each Kustomization is rendered by kustomize (`render`) and post-processed as

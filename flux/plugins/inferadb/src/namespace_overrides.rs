@@ -1,5 +1,5 @@
-//! The namespaces that `kustomization.yaml` files set for the manifests that they include. Two manifests with the same name can only
-//! be distinguished by these.
+//! The namespaces that `kustomization.yaml` files set for the manifests that they include. Two manifests with the same name can
+//! only be distinguished by these.
 
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;

@@ -1,5 +1,5 @@
-//! A cluster's Flux sources, and the files in their artifacts. Nothing is downloaded: a source is this repository, a part of it that
-//! an ArtifactGenerator copies, or replaced by a local folder (`--source`).
+//! A cluster's Flux sources, and the files in their artifacts. Nothing is downloaded: a source is this repository, a part of it
+//! that an ArtifactGenerator copies, or replaced by a local folder (`--source`).
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;

@@ -1,5 +1,5 @@
-//! Anchor resources on AWS: the VPC of a region, the nodes' security group of a cluster, the bucket of a backup store. In an existing VPC, the
-//! anchor of a region is the security group of its ingress load balancer.
+//! Anchor resources on AWS: the VPC of a region, the nodes' security group of a cluster, the bucket of a backup store. In an
+//! existing VPC, the anchor of a region is the security group of its ingress load balancer.
 
 use std::time::Duration;
 
@@ -71,8 +71,8 @@ pub(crate) fn topology(region: &AnchorResource) -> Topology {
     region.tags.get(tags::TOPOLOGY).and_then(|name| Topology::from_name(name)).unwrap_or_default()
 }
 
-/// Returns a security group as an anchor, or `None` if it is not one. The copy of an anchor can have the same tags, but not the same
-/// name, which is unique in the VPC.
+/// Returns a security group as an anchor, or `None` if it is not one. The copy of an anchor can have the same tags, but not the
+/// same name, which is unique in the VPC.
 pub(crate) fn from_security_group(group: &SecurityGroup) -> Option<AnchorResource> {
     let anchor = from_tags(ResourceKind::Cluster, group.group_id()?, tags::from_ec2(group.tags()))?;
     let name = naming::nodes_security_group(&anchor.scope, &anchor.name);

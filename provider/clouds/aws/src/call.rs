@@ -138,8 +138,8 @@ fn is_write(operation: &str) -> bool {
     !["Describe", "Get", "List", "Head"].iter().any(|prefix| action.starts_with(prefix))
 }
 
-/// Returns an idempotency token for the retries of a single call. It is random, because EC2 answers a known token with the first response, even if
-/// that object was deleted (EC2 developer guide, "Ensuring idempotency").
+/// Returns an idempotency token for the retries of a single call. It is random, because EC2 answers a known token with the first
+/// response, even if that object was deleted (EC2 developer guide, "Ensuring idempotency").
 pub(crate) fn random_token() -> String {
     format!("{:032x}", rand::random::<u128>())
 }

@@ -121,8 +121,8 @@ pub(crate) async fn delete(aws: &Aws, name: &str, policy_name: &str) -> Result<(
     delete_empty(aws, name).await
 }
 
-/// Like [`delete`], but also removes the policies of others, as kops does (`DeleteIAMRole` in `pkg/resources/aws/aws.go`). Tools such as
-/// Systems Manager add some to the roles of instances.
+/// Like [`delete`], but also removes the policies of others, as kops does (`DeleteIAMRole` in `pkg/resources/aws/aws.go`). Tools
+/// such as Systems Manager add some to the roles of instances.
 pub(crate) async fn delete_with_all_policies(aws: &Aws, name: &str, policy_name: &str) -> Result<()> {
     let client = &aws.clients().iam;
     delete_policy(aws, name, policy_name).await?;

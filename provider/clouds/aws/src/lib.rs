@@ -7,8 +7,8 @@
 //! and [`client`].
 //!
 //! A repeated call must not create duplicates. What prevents them depends on the object:
-//! - Load balancers, target groups and roles have unique names with a hash of the anchor's ID. Names of security groups are unique in
-//!   the VPC, those of buckets worldwide.
+//! - Load balancers, target groups and roles have unique names with a hash of the anchor's ID. Names of security groups are
+//!   unique in the VPC, those of buckets worldwide.
 //! - Subnets have a unique CIDR block.
 //! - Instances have a client token, health checks a caller reference.
 //! - AMIs, Auto Scaling groups and launch templates have a unique name.

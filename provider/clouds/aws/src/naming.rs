@@ -76,7 +76,8 @@ pub(crate) fn token_issuer_bucket(anchor_id: &str) -> String {
     format!("inferadb-oidc-{}", digest(&["token issuer", anchor_id], 24))
 }
 
-/// Returns the name of a cluster's instance profile and of its role. Both are unique in the account, and have at most 64 characters.
+/// Returns the name of a cluster's instance profile and of its role. Both are unique in the account, and have at most 64
+/// characters.
 pub(crate) fn instance_profile(anchor_id: &str, role: MachineRole) -> String {
     format!("inferadb-node-{}-{}", digest(&["instance profile", anchor_id], 16), role.as_str())
 }

@@ -81,8 +81,9 @@ impl ExistingRule {
 
     /// Returns whether an apply revokes the rule if it is not desired.
     ///
-    /// The user configures the CIDR blocks for `ports`. The state contains all of them, so rules that somebody added out of band are
-    /// revoked too. Any other rule without [`PREFIX`] belongs to others, such as Kubernetes' cloud controller manager, and is kept.
+    /// The user configures the CIDR blocks for `ports`. The state contains all of them, so rules that somebody added out of band
+    /// are revoked too. Any other rule without [`PREFIX`] belongs to others, such as Kubernetes' cloud controller manager, and is
+    /// kept.
     pub(crate) fn is_revocable(&self, ports: &[u16]) -> bool {
         let is_configured =
             matches!(self.rule.source, Source::Cidr(_)) && self.rule.port.is_some_and(|port| ports.contains(&port));

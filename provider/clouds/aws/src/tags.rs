@@ -104,8 +104,8 @@ fn is_user_tag(key: &str) -> bool {
     key != DISPLAY && !key.starts_with(PREFIX) && !key.starts_with("aws:")
 }
 
-/// Returns which tags to set and which keys to remove so that an object has the user's tags. Never removes the tags of a Kubernetes
-/// cluster, because a controller may have set them.
+/// Returns which tags to set and which keys to remove so that an object has the user's tags. Never removes the tags of a
+/// Kubernetes cluster, because a controller may have set them.
 pub(crate) fn difference(existing: &Tags, user: &Tags) -> (Tags, Vec<String>) {
     let set = user.iter().filter(|(key, value)| existing.get(*key) != Some(value));
     let set = set.map(|(key, value)| (key.clone(), value.clone())).collect();

@@ -43,7 +43,8 @@ pub(crate) struct Facts {
     pub(crate) cgroups: u8,
 }
 
-/// First minor version of Kubernetes (1.35) whose kubelet does not start with cgroup v1: its setting `failCgroupV1` defaults to true.
+/// First minor version of Kubernetes (1.35) whose kubelet does not start with cgroup v1: its setting `failCgroupV1` defaults to
+/// true.
 const FIRST_WITHOUT_CGROUP_V1: u16 = 35;
 
 impl Facts {
@@ -110,7 +111,8 @@ impl Engine {
 
     /// Sends a call and retries it if the connection breaks.
     ///
-    /// An attempt whose response was lost may have succeeded. Callers expect what the engine then returns, such as "already in use".
+    /// An attempt whose response was lost may have succeeded. Callers expect what the engine then returns, such as "already in
+    /// use".
     pub(crate) async fn call<T, F, Fut>(&self, operation: &'static str, object: &str, send: F) -> std::result::Result<T, Failure>
     where
         F: Fn(bollard::Docker) -> Fut + Send,

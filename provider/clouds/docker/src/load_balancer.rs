@@ -50,8 +50,9 @@ impl Purpose {
 
     pub(crate) const fn listeners(self) -> &'static [Listener] {
         match self {
-            // Port 50001 is trustd, which signs the certificate of a worker's Talos API. Until its kubelet runs, a worker without the discovery
-            // service knows only this address (`StaticEndpointController` in `internal/app/machined/pkg/controllers/k8s` of Talos).
+            // Port 50001 is trustd, which signs the certificate of a worker's Talos API. Until its kubelet runs, a worker without
+            // the discovery service knows only this address (`StaticEndpointController` in
+            // `internal/app/machined/pkg/controllers/k8s` of Talos).
             Self::Api => &[
                 Listener { port: 6443, target_port: 6443 },
                 Listener { port: 50000, target_port: 50000 },
@@ -79,7 +80,8 @@ pub(crate) struct LoadBalancerSpec<'a> {
     pub(crate) labels: Tags,
 }
 
-/// Creates the load balancer, or finds it, and starts it. If its volume already has a configuration, a new one keeps those targets.
+/// Creates the load balancer, or finds it, and starts it. If its volume already has a configuration, a new one keeps those
+/// targets.
 pub(crate) async fn ensure(docker: &Docker, load_balancer: LoadBalancerSpec<'_>) -> Result<Container> {
     let image = docker.settings().load_balancer_image();
     if containers::find(docker, &load_balancer.name).await?.is_none() {
@@ -120,8 +122,8 @@ pub(crate) async fn ensure(docker: &Docker, load_balancer: LoadBalancerSpec<'_>)
             ..HostConfig::default()
         },
         labels,
-        // Docker counts a container that got a signal, such as the SIGHUP of `set_targets`, as stopped by hand. With `unless-stopped`, it
-        // would stay down after a restart of the engine.
+        // Docker counts a container that got a signal, such as the SIGHUP of `set_targets`, as stopped by hand. With
+        // `unless-stopped`, it would stay down after a restart of the engine.
         restart: RestartPolicyNameEnum::ALWAYS,
         files: Some(Files {
             marker: file,

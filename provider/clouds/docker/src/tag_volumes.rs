@@ -33,8 +33,8 @@ pub(crate) struct TaggedObject {
     pub(crate) id: String,
     /// Name of the object, and prefix of the names of its tag volumes.
     pub(crate) name: String,
-    /// Distinguishes the object from earlier ones with the same name: the ownership ID that an anchor was created with, or the ID of a
-    /// container.
+    /// Distinguishes the object from earlier ones with the same name: the ownership ID that an anchor was created with, or the ID
+    /// of a container.
     pub(crate) incarnation: String,
     pub(crate) scope: Scope,
 }

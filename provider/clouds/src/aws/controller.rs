@@ -25,7 +25,8 @@ pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
     manifest,
     cluster_id: naming::cluster_name,
     provider_id: |zone, instance_id| format!("aws:///{zone}/{instance_id}"),
-    // The hosts of private registries, by `ecrPrivateHostPattern` in `cmd/ecr-credential-provider`. A `*` matches within one label.
+    // The hosts of private registries, by `ecrPrivateHostPattern` in `cmd/ecr-credential-provider`. A `*` matches within one
+    // label.
     credential_provider: r#"{
         "apiVersion": "kubelet.config.k8s.io/v1",
         "kind": "CredentialProviderConfig",

@@ -31,7 +31,8 @@ spec:
   template:
     metadata:
       labels: { app.kubernetes.io/name: cloud-controller-manager-aws }
-      # Unlike a ConfigMap, this restarts the pods when it changes. Without the ID, the controller fails on instances with two cluster tags.
+      # Unlike a ConfigMap, this restarts the pods when it changes. Without the ID, the controller fails on instances with two
+      # cluster tags.
       annotations:
         inferadb.com/cloud-config: |
           [Global]

@@ -9,20 +9,22 @@ use crate::{Alias, ProviderType};
 
 /// Default type of root disks.
 pub(crate) const DISK_TYPE: &str = "gp3";
-/// Types of root disks. `io1` and `io2` need a number of IOPS, and nothing boots from `st1` and `sc1` (EBS user guide, "Amazon EBS
-/// volume types").
+/// Types of root disks. `io1` and `io2` need a number of IOPS, and nothing boots from `st1` and `sc1` (EBS user guide, "Amazon
+/// EBS volume types").
 pub(crate) const DISK_TYPES: &[&str] = &[DISK_TYPE, "gp2"];
 
 /// Maximum number of inbound rules in a security group.
 pub const MAX_RULES: usize = 60;
-/// Maximum number of security groups that let nodes reach the API. A load balancer can have five, and one is for the user's CIDR blocks.
+/// Maximum number of security groups that let nodes reach the API. A load balancer can have five, and one is for the user's CIDR
+/// blocks.
 pub const MAX_NODE_GROUPS: usize = 4;
 /// Maximum number of nodes that need a rule.
 pub const MAX_NODES: usize = MAX_NODE_GROUPS * MAX_RULES;
-/// Number of rules for the nodes besides those for CIDR blocks: one for nodes, and two each for the API and ingress load balancers.
+/// Number of rules for the nodes besides those for CIDR blocks: one for nodes, and two each for the API and ingress load
+/// balancers.
 pub const NODE_RULES: usize = 5;
-/// Default quota of targets. With cross-zone load balancing, it applies to the whole load balancer, and a machine in two target groups
-/// counts twice (Network Load Balancer user guide, "Quotas").
+/// Default quota of targets. With cross-zone load balancing, it applies to the whole load balancer, and a machine in two target
+/// groups counts twice (Network Load Balancer user guide, "Quotas").
 const MAX_TARGETS: usize = 500;
 /// Number of ports of the ingress load balancer.
 pub const TARGETS_PER_WORKER: usize = 2;

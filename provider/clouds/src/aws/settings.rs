@@ -15,7 +15,8 @@ pub struct AwsSettings {
     pub shared_credentials_files: Vec<PathBuf>,
     /// Roles to assume, each with the credentials of the previous one.
     pub assume_role: Vec<AssumeRole>,
-    /// Endpoint URLs by service: `autoscaling`, `ebs`, `ec2`, `elbv2`, `iam`, `route53`, `s3`, `servicequotas`, `sts`, or an alias from [`AwsSettings::ENDPOINT_NAMES`].
+    /// Endpoint URLs by service: `autoscaling`, `ebs`, `ec2`, `elbv2`, `iam`, `route53`, `s3`, `servicequotas`, `sts`, or an
+    /// alias from [`AwsSettings::ENDPOINT_NAMES`].
     ///
     /// Services without an entry use `AWS_ENDPOINT_URL_*`, then `AWS_ENDPOINT_URL`.
     pub endpoints: BTreeMap<String, String>,

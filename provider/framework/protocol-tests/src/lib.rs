@@ -1,6 +1,7 @@
 //! Starts a provider and connects to it with mutual TLS, as Terraform does. The tests and the benchmark of this package use it.
 //!
-//! They have their own package, because Cargo only rebuilds the programs of a test's own package, and users of the framework do not need them.
+//! They have their own package, because Cargo only rebuilds the programs of a test's own package, and users of the framework do
+//! not need them.
 
 #![allow(clippy::missing_panics_doc, clippy::unwrap_used, reason = "only for tests")]
 

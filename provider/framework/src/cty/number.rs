@@ -16,8 +16,8 @@ pub enum Number {
 }
 
 impl Number {
-    /// Converts a float to the number that it is printed as: `0.1` becomes exactly one tenth. Terraform compares numbers in this form
-    /// too (`rawNumberEqual` in go-cty). Returns `None` for NaN, which Terraform does not have.
+    /// Converts a float to the number that it is printed as: `0.1` becomes exactly one tenth. Terraform compares numbers in this
+    /// form too (`rawNumberEqual` in go-cty). Returns `None` for NaN, which Terraform does not have.
     pub fn from_f64(float: f64) -> Option<Self> {
         if float.is_nan() {
             return None;

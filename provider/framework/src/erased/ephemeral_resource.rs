@@ -76,7 +76,8 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
     ) -> BoxFuture<'_, OperationResult<(Cty, EncodedLease)>> {
         Box::pin(async move {
             match self.open_and_check(&request_cx, &config).await {
-                // An error would prevent the destroy, which may not need the data. Warn, and return null for the computed attributes.
+                // An error would prevent the destroy, which may not need the data. Warn, and return null for the computed
+                // attributes.
                 Err(errors) if terraform_command::is_destroy() && !request_cx.stop.is_cancelled() => {
                     let without_data = plan::with_defaults(&self.block, &config);
                     Ok(((without_data, EncodedLease::default()), errors.into_warnings()))

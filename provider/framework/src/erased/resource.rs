@@ -80,8 +80,8 @@ impl<R: Resource> ErasedResource<R::ProviderData> for ResourceAdapter<R> {
 }
 
 impl<R: Resource> ResourceAdapter<R> {
-    /// Returns the timeout that is set in `value`, a configuration, plan or state. If `value` cannot be decoded, returns the default:
-    /// the operation decodes it again, and reports the error.
+    /// Returns the timeout that is set in `value`, a configuration, plan or state. If `value` cannot be decoded, returns the
+    /// default: the operation decodes it again, and reports the error.
     fn timeout(kind: TimeoutKind, value: &Cty) -> Duration {
         match decode::<R::Model>(value.clone()) {
             Ok(model) => kind.timeout(R::timeouts(&model), &R::TIMEOUTS),

@@ -78,7 +78,8 @@ pub(super) fn reattach_config(address: &str, socket: &Path, pid: u32) -> String 
     format!("TF_REATTACH_PROVIDERS='{config}'\n")
 }
 
-/// Returns the instructions for users who start the program themselves. `provider_usage` is [`Provider::USAGE`](crate::Provider::USAGE).
+/// Returns the instructions for users who start the program themselves. `provider_usage` is
+/// [`Provider::USAGE`](crate::Provider::USAGE).
 pub(super) fn usage(provider_name: &str, provider_usage: Option<&str>) -> String {
     let provider_usage = provider_usage.map(|text| format!("{text}\n\n")).unwrap_or_default();
     format!(

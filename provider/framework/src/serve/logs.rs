@@ -16,8 +16,8 @@ use tracing_subscriber::registry::{LookupSpan, Scope};
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Layer, registry};
 
-/// Installs the logger. Crates in `targets` log at the level that Terraform's environment variables set. Crates in `muted` log nothing.
-/// All others log warnings and errors only.
+/// Installs the logger. Crates in `targets` log at the level that Terraform's environment variables set. Crates in `muted` log
+/// nothing. All others log warnings and errors only.
 pub(super) fn install(provider_name: &str, targets: &[&str], muted: &[&str]) {
     let level = level(provider_name, |name| env::var(name).ok());
     let others = level.min(LevelFilter::WARN);

@@ -38,7 +38,8 @@ pub(super) async fn run_guarded<T>(
     result
 }
 
-/// Runs `validate`, and turns a panic into an error. `validate` returns `Ok` with its findings, or `Err` if the request is invalid.
+/// Runs `validate`, and turns a panic into an error. `validate` returns `Ok` with its findings, or `Err` if the request is
+/// invalid.
 fn validate_guarded(description: &str, validate: impl FnOnce() -> Result<Diagnostics, Diagnostics>) -> Diagnostics {
     match panics::catch_panic_sync(description, validate) {
         Ok(Ok(diagnostics) | Err(diagnostics)) => diagnostics,

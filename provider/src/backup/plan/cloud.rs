@@ -29,7 +29,8 @@ pub(super) async fn check_existing(
     Ok(())
 }
 
-/// Refuses the bucket name of a backup store in another region or environment, because bucket names are unique in the whole cloud.
+/// Refuses the bucket name of a backup store in another region or environment, because bucket names are unique in the whole
+/// cloud.
 pub(in crate::backup) fn check_bucket_name(id: &MemberId, anchors: &[AnchorResource]) -> Result<(), Diagnostic> {
     let Some(other) = anchors.iter().find(|anchor| anchor.name == id.name && anchor.scope != id.region.scope()) else {
         return Ok(());

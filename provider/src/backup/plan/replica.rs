@@ -60,8 +60,8 @@ pub(super) fn plan_role(prior: &BackupModel, plan: &mut BackupModel) {
     }
 }
 
-/// Plans `former_replicas`. If the plan changes or removes the replica, its bucket is kept, and a warning says so. Refuses the name of an
-/// existing replica bucket in another region.
+/// Plans `former_replicas`. If the plan changes or removes the replica, its bucket is kept, and a warning says so. Refuses the
+/// name of an existing replica bucket in another region.
 pub(super) fn plan_former_replicas(
     cx: &PlanContext<ProviderData>,
     prior: &BackupModel,

@@ -1,5 +1,5 @@
-//! Creates and updates the groups of a cluster, in two steps: [`apply_groups`] adds nodes, and [`AppliedGroups::finish`] replaces and deletes
-//! them. In between, the apply scales the other pools, so that pods always have a place to go.
+//! Creates and updates the groups of a cluster, in two steps: [`apply_groups`] adds nodes, and [`AppliedGroups::finish`] replaces
+//! and deletes them. In between, the apply scales the other pools, so that pods always have a place to go.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,8 +27,8 @@ pub(in crate::cluster) struct AppliedGroups<'a> {
     is_unused: bool,
 }
 
-/// Creates and updates all planned groups, and waits until their nodes are ready. From now on, they launch nodes with the planned versions, so all
-/// API servers must already run the planned Kubernetes version. `prior` is `None` for a new cluster.
+/// Creates and updates all planned groups, and waits until their nodes are ready. From now on, they launch nodes with the planned
+/// versions, so all API servers must already run the planned Kubernetes version. `prior` is `None` for a new cluster.
 pub(in crate::cluster) async fn apply_groups<'a>(
     cluster_context: &'a ClusterContext<'a>,
     prior: Option<&ClusterModel>,

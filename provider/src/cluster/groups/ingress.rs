@@ -18,7 +18,8 @@ const HEALTHY_TIMEOUT: Duration = Duration::from_mins(5);
 pub(super) struct ExpectedTargets {
     /// Number of healthy targets before the roll. Without `ingress` or an ingress controller, there are none.
     count: usize,
-    /// Whether each new node becomes a healthy target. With `externalTrafficPolicy: Local`, only those with a pod of the controller do.
+    /// Whether each new node becomes a healthy target. With `externalTrafficPolicy: Local`, only those with a pod of the
+    /// controller do.
     has_all_new_nodes: bool,
 }
 
@@ -27,8 +28,8 @@ impl AppliedGroups<'_> {
         Ok(ExpectedTargets { count: self.healthy_targets(pool, groups).await?.len(), has_all_new_nodes: true })
     }
 
-    /// Waits until the new nodes of a pool are healthy targets. If some are not in time, it is enough that the pool has as many healthy targets
-    /// as before. Returns the groups of the last check.
+    /// Waits until the new nodes of a pool are healthy targets. If some are not in time, it is enough that the pool has as many
+    /// healthy targets as before. Returns the groups of the last check.
     pub(super) async fn wait_for_targets(
         &self,
         pool: &str,

@@ -1,5 +1,6 @@
-//! Replaces and deletes the nodes of groups. A node leaves in this order: detach it from its group, wait for the node that the group launches
-//! instead, drain it, terminate it, delete its Node object. The cloud lists detached instances, so the next apply resumes at any step.
+//! Replaces and deletes the nodes of groups. A node leaves in this order: detach it from its group, wait for the node that the
+//! group launches instead, drain it, terminate it, delete its Node object. The cloud lists detached instances, so the next apply
+//! resumes at any step.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ use crate::diagnostics;
 /// Rounds of a roll besides those that its nodes need, for instances that were launching or interrupted at the wrong moment.
 const SPARE_ROUNDS: usize = 20;
 
-/// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in `pkg/instancegroups/instancegroups.go`).
+/// Keeps evicted pods off the nodes that are drained next, as in kops (`taintAllNeedUpdate` in
+/// `pkg/instancegroups/instancegroups.go`).
 const OUTDATED_TAINT: &str = "inferadb.com/outdated:PreferNoSchedule";
 
 impl AppliedGroups<'_> {
@@ -62,7 +64,8 @@ impl AppliedGroups<'_> {
         Ok(())
     }
 
-    /// Detaches up to `limit` surplus or outdated machines. Returns the IDs of those that need a replacement, or `None` if it detached none.
+    /// Detaches up to `limit` surplus or outdated machines. Returns the IDs of those that need a replacement, or `None` if it
+    /// detached none.
     async fn detach_next(&self, pool: &str, groups: Vec<&Group>, limit: usize) -> Result<Option<Vec<String>>, Diagnostics> {
         let mut remaining = limit;
         let mut replaced = Vec::new();
@@ -141,8 +144,9 @@ impl AppliedGroups<'_> {
     }
 }
 
-/// Fails if a pool got fewer new nodes than it has detached. The cluster autoscaler shrinks a group whose instances do not launch or register
-/// (`DeleteInstances` in `cloudprovider/aws/auto_scaling_groups.go` in kubernetes/autoscaler), and then the group looks complete.
+/// Fails if a pool got fewer new nodes than it has detached. The cluster autoscaler shrinks a group whose instances do not launch
+/// or register (`DeleteInstances` in `cloudprovider/aws/auto_scaling_groups.go` in kubernetes/autoscaler), and then the group
+/// looks complete.
 fn check_replacements(pool: &str, replaced: &[String], before: &Groups, after: &Groups) -> Result<(), Diagnostics> {
     let ids = |groups: &Groups| -> BTreeSet<String> {
         groups.of_pool(pool).flat_map(|group| &group.machines).map(|machine| machine.id.clone()).collect()

@@ -50,8 +50,9 @@ impl<'a> Wait<'a> {
 }
 
 impl AppliedGroups<'_> {
-    /// Waits until each planned group of a pool has all its nodes, and they are ready. Each check starts anew, because nodes can be interrupted
-    /// at any time. Outdated nodes that are not ready are detached, so that others replace them. Returns the groups of the last check.
+    /// Waits until each planned group of a pool has all its nodes, and they are ready. Each check starts anew, because nodes can
+    /// be interrupted at any time. Outdated nodes that are not ready are detached, so that others replace them. Returns the
+    /// groups of the last check.
     pub(super) async fn wait_for_nodes(&self, pool: &str) -> Result<Groups, Diagnostics> {
         let mut wait = Wait::new(self, "Waiting for the nodes of a pool");
         let mut failures: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -109,8 +110,8 @@ impl AppliedGroups<'_> {
         Ok(unready.iter().map(|(machine, problem)| format!("`{}` {problem}", machine.id)).collect())
     }
 
-    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts since the last success. Temporary failures do
-    /// not count: it returns their cause.
+    /// Fails if a group keeps failing to launch instances. `failures` are the IDs of its attempts since the last success.
+    /// Temporary failures do not count: it returns their cause.
     async fn check_launches(&self, group: &Group, failures: &mut BTreeSet<String>) -> Result<Option<String>, Diagnostics> {
         let summary = format!("Cannot launch the nodes of pool `{}` in `{}`", group.pool, group.zone);
         let failed = |error: &clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, error));

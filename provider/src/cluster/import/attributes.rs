@@ -122,8 +122,8 @@ pub(super) async fn read(
     Ok(model)
 }
 
-/// Sets `pod_cidr` and `service_cidr`. Patches can change them in the machine config, so the fingerprint in the machine's tags decides
-/// which ones the cluster was created with.
+/// Sets `pod_cidr` and `service_cidr`. Patches can change them in the machine config, so the fingerprint in the machine's tags
+/// decides which ones the cluster was created with.
 fn set_cidrs(model: &mut ClusterModel, node: &ExistingNode, config: &DetectedInputs, bundle: &SecretsBundle) {
     let candidates = |cidrs: &[IpNet], default: &str| -> Vec<String> {
         cidrs.first().map(ToString::to_string).into_iter().chain([default.to_owned()]).collect()
@@ -142,7 +142,8 @@ fn set_cidrs(model: &mut ClusterModel, node: &ExistingNode, config: &DetectedInp
     }
 }
 
-/// Returns `image`, or null if all nodes have booted an official image or one that the provider has uploaded. After an upgrade in place, it is that of an earlier version.
+/// Returns `image`, or null if all nodes have booted an official image or one that the provider has uploaded. After an upgrade in
+/// place, it is that of an earlier version.
 async fn image(region_context: &RegionContext, id: &MemberId, cluster: &ClusterState, existing: &ExistingNodes) -> Value<String> {
     let cluster = ClusterRef { scope: region_context.scope(), name: id.name.clone(), anchor_id: cluster.anchor_id.clone() };
     let with_extensions = region_context.cloud.uploaded_images(&cluster).await.unwrap_or_default();
@@ -164,8 +165,8 @@ async fn image(region_context: &RegionContext, id: &MemberId, cluster: &ClusterS
     Value::Null
 }
 
-/// Returns whether this is the official image of the version or, on clouds that upgrade in place, of the version in its name. Returns `None` if
-/// the image is no longer available.
+/// Returns whether this is the official image of the version or, on clouds that upgrade in place, of the version in its name.
+/// Returns `None` if the image is no longer available.
 async fn is_official_image(region_context: &RegionContext, machine_type: &str, image_id: &str, version: &str) -> Option<bool> {
     let cloud = &region_context.cloud;
     let architecture = cloud.machine_type(machine_type).await.ok()??.architecture;

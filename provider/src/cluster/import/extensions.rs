@@ -9,7 +9,8 @@ use crate::cluster::region_context::RegionContext;
 use crate::provider_data::ProviderData;
 use talos::image_factory::ImageFactory;
 
-/// Sets `schematic_id` to that of the control plane, and `extensions` if the schematic has nothing else. With `image`, both stay null.
+/// Sets `schematic_id` to that of the control plane, and `extensions` if the schematic has nothing else. With `image`, both stay
+/// null.
 pub(super) async fn set(
     cx: &ReadContext<ProviderData>,
     region_context: &RegionContext,

@@ -19,11 +19,13 @@ pub(crate) struct Spot {
     /// Number of nodes that are On-Demand Instances, spread over the zones. The other nodes are Spot Instances.
     #[attr(optional, default = 0, validate = validators::worker_count)]
     pub(crate) on_demand_base: Value<i64>,
-    /// Instance types to choose from in addition to `machine_type`, such as `t3a.2xlarge`. With more types, AWS interrupts fewer nodes. They
-    /// must have the architecture of `machine_type`, and be available in all zones of the pool. If you remove a type, its nodes are replaced.
+    /// Instance types to choose from in addition to `machine_type`, such as `t3a.2xlarge`. With more types, AWS interrupts fewer
+    /// nodes. They must have the architecture of `machine_type`, and be available in all zones of the pool. If you remove a type,
+    /// its nodes are replaced.
     #[attr(optional, computed, validate = instance_types)]
     pub(crate) instance_types: Value<Vec<Value<String>>>,
-    /// Maximum price of a Spot Instance in US dollars per hour, such as `0.10`. Defaults to the On-Demand price. It applies to new nodes.
+    /// Maximum price of a Spot Instance in US dollars per hour, such as `0.10`. Defaults to the On-Demand price. It applies to
+    /// new nodes.
     #[attr(optional, validate = max_price)]
     pub(crate) max_price: Value<String>,
 }
@@ -34,7 +36,8 @@ pub(crate) struct Autoscaling {
     /// Minimum number of nodes, from 0 to 1000, spread over the zones.
     #[attr(required, validate = validators::worker_count)]
     pub(crate) min: Value<i64>,
-    /// Maximum number of nodes, from `min` to 1000, spread over the zones. If you decrease it, surplus nodes are drained and deleted.
+    /// Maximum number of nodes, from `min` to 1000, spread over the zones. If you decrease it, surplus nodes are drained and
+    /// deleted.
     #[attr(required, validate = validators::worker_count)]
     pub(crate) max: Value<i64>,
 }

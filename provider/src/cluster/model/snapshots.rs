@@ -11,8 +11,8 @@ const MAX_KEEP: i64 = 1000;
 /// Snapshots of etcd in a bucket.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct EtcdSnapshots {
-    /// Name of an existing bucket. It can be in another region. It also stores the secrets of the cluster, encrypted with a KMS key, because a snapshot
-    /// is useless without them.
+    /// Name of an existing bucket. It can be in another region. It also stores the secrets of the cluster, encrypted with a KMS
+    /// key, because a snapshot is useless without them.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
     /// Folder in the bucket, such as `etcd`. Defaults to the top level.
@@ -21,8 +21,8 @@ pub(crate) struct EtcdSnapshots {
     /// Number of snapshots to keep, from 1 to 1000. Older ones of this cluster are deleted at the end of a successful apply.
     #[attr(optional, default = 10, validate = keep)]
     pub(crate) keep: Value<i64>,
-    /// ARN of the KMS key that encrypts the snapshots and secrets. Defaults to the key of the bucket's default encryption, which must be a
-    /// customer managed one.
+    /// ARN of the KMS key that encrypts the snapshots and secrets. Defaults to the key of the bucket's default encryption, which
+    /// must be a customer managed one.
     #[attr(optional, validate = arn::validate_kms_key)]
     pub(crate) kms_key_arn: Value<String>,
 }

@@ -12,7 +12,8 @@ use crate::cluster::region_context::region_anchor;
 use crate::ids::RegionId;
 use crate::provider_data::ProviderData;
 
-/// Only warns, because other changes of the same apply can free addresses, and the nodes of an unfinished cluster already have theirs.
+/// Only warns, because other changes of the same apply can free addresses, and the nodes of an unfinished cluster already have
+/// theirs.
 pub(super) async fn warn_about_addresses(
     cx: &PlanContext<ProviderData>,
     cloud: &dyn Cloud,

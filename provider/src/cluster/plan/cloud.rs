@@ -16,8 +16,8 @@ use crate::ids::{MemberId, RegionId};
 use crate::ownership::{self, AdoptionOutcome, Decision};
 use crate::provider_data::{Connection, ProviderData};
 
-/// Checks the Kubernetes version and the machine types of a new cluster, overlaps with the region's network, and whether a cluster of that
-/// name exists.
+/// Checks the Kubernetes version and the machine types of a new cluster, overlaps with the region's network, and whether a
+/// cluster of that name exists.
 pub(super) async fn check_new_cluster(
     cx: &PlanContext<ProviderData>,
     connection: &Connection,

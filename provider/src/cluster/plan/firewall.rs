@@ -10,7 +10,8 @@ use crate::cluster::model::ClusterModel;
 use crate::firewall::{self, allowed_cidrs};
 use crate::provider_data::ProviderData;
 
-/// Refuses too many nodes for a restricted Kubernetes API, unless they are in a private region. Warns if changed CIDR blocks need too many rules.
+/// Refuses too many nodes for a restricted Kubernetes API, unless they are in a private region. Warns if changed CIDR blocks need
+/// too many rules.
 pub(super) async fn check_firewall(
     cx: &PlanContext<ProviderData>,
     cloud_region: &CloudRegion,

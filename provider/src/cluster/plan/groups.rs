@@ -18,8 +18,8 @@ use crate::diagnostics;
 use crate::firewall::{ANYWHERE, allowed_cidrs};
 use crate::provider_data::ProviderData;
 
-/// The autoscaler treats nodes as equal if their memory differs by less than this many thousandths (`MaxCapacityMemoryDifferenceRatio` in
-/// kubernetes/autoscaler).
+/// The autoscaler treats nodes as equal if their memory differs by less than this many thousandths
+/// (`MaxCapacityMemoryDifferenceRatio` in kubernetes/autoscaler).
 const MEMORY_TOLERANCE: u64 = 15;
 
 fn pool_path(index: usize) -> Path {
@@ -72,8 +72,8 @@ fn changed_groups(prior: Option<&ClusterModel>, plan: &ClusterModel) -> BTreeMap
     groups
 }
 
-/// Returns the planned nodes, and those that the groups can launch, for the checks that all nodes share. With `prior`, it leaves out the groups
-/// that stay as they are.
+/// Returns the planned nodes, and those that the groups can launch, for the checks that all nodes share. With `prior`, it leaves
+/// out the groups that stay as they are.
 pub(super) fn with_groups(
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
@@ -167,7 +167,8 @@ fn groups_use_managed_profile(model: &ClusterModel) -> bool {
     has_managed_profile && desired_groups(model).is_some_and(|groups| !groups.is_empty())
 }
 
-/// Checks that all instance types exist in the zones of the pool and can boot the same image. Warns if the autoscaler would misjudge their size.
+/// Checks that all instance types exist in the zones of the pool and can boot the same image. Warns if the autoscaler would
+/// misjudge their size.
 async fn check_instance_types(
     cx: &PlanContext<ProviderData>,
     cloud: &dyn Cloud,
@@ -213,7 +214,8 @@ async fn check_instance_types(
     Ok(())
 }
 
-/// Returns the error for an instance type that a group could not launch. A pool has a group in each of its zones that offers `machine_type`.
+/// Returns the error for an instance type that a group could not launch. A pool has a group in each of its zones that offers
+/// `machine_type`.
 fn unavailable_in_zones(machine_type: &MachineType, other: &MachineType, zones: &[String]) -> Option<Diagnostic> {
     let missing = zones.iter().filter(|zone| machine_type.zones.contains(zone) && !other.zones.contains(zone));
     let missing: Vec<String> = missing.map(|zone| format!("`{zone}`")).collect();

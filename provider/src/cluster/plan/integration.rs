@@ -137,8 +137,8 @@ fn check_official_image(controller: &CloudController, config: &ClusterModel) -> 
     }
 }
 
-/// A custom image or schematic may lack the credential provider. Unless `ecr_credentials = true` confirms that it is there, a new image
-/// disables `ecr_credentials`, and a new schematic is refused.
+/// A custom image or schematic may lack the credential provider. Unless `ecr_credentials = true` confirms that it is there, a new
+/// image disables `ecr_credentials`, and a new schematic is refused.
 fn check_credential_provider(prior: &ClusterModel, config: &ClusterModel, plan: &mut ClusterModel, errors: &mut Diagnostics) {
     if prior.ecr_credentials.known() != Some(&true)
         || config.ecr_credentials.is_unknown()

@@ -94,7 +94,8 @@ fn lacks_control_plane(state: &ClusterModel) -> bool {
     state.status.as_str() == Some(ownership::READY) && control_plane_names(state).iter().any(is_missing)
 }
 
-/// Returns whether too few control-plane nodes exist for a quorum of etcd. For applies, because plans use what the refresh has observed.
+/// Returns whether too few control-plane nodes exist for a quorum of etcd. For applies, because plans use what the refresh has
+/// observed.
 pub(in crate::cluster) async fn lost_quorum(
     provider: &ProviderData,
     prior: &ClusterModel,

@@ -12,8 +12,8 @@ use crate::cluster::model::ClusterModel;
 use crate::cluster::region_context::parse_region_id;
 use crate::provider_data::ProviderData;
 
-/// Checks that Talos and Kubernetes accept the planned machine configs, and that the cloud accepts their size. The nodes of a pool differ
-/// only in their zone, so it checks the first of each.
+/// Checks that Talos and Kubernetes accept the planned machine configs, and that the cloud accepts their size. The nodes of a
+/// pool differ only in their zone, so it checks the first of each.
 pub(super) async fn check_configs(
     cx: &PlanContext<ProviderData>,
     plan: &ClusterModel,

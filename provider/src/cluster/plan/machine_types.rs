@@ -14,8 +14,8 @@ use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::provider_data::{Connection, ProviderData};
 
-/// Checks that the machine types of new nodes exist in all zones that the nodes need, and that they can boot the image. `prior` is the
-/// state of an existing cluster.
+/// Checks that the machine types of new nodes exist in all zones that the nodes need, and that they can boot the image. `prior`
+/// is the state of an existing cluster.
 pub(super) async fn check_machine_types(
     cx: &PlanContext<ProviderData>,
     connection: &Connection,

@@ -45,7 +45,8 @@ pub(super) async fn warn_about_quota(
     }
 }
 
-/// Counts the nodes that the apply adds, plus one replacement if it replaces nodes. Assumes that groups launch their `machine_type`.
+/// Counts the nodes that the apply adds, plus one replacement if it replaces nodes. Assumes that groups launch their
+/// `machine_type`.
 fn new_nodes(
     cloud: ProviderType,
     prior: Option<&ClusterModel>,

@@ -18,8 +18,8 @@ pub(super) fn is_replaced(cloud: ProviderType, existing: &Node, node: &DesiredNo
     !cloud.descriptor().capabilities.rebuilds_machines && !node.fits(cloud, machine_type, zone)
 }
 
-/// Refuses to replace a node whose hostname is in a patch. The new node joins before the old one leaves, and in Kubernetes and etcd, both
-/// would be the same node.
+/// Refuses to replace a node whose hostname is in a patch. The new node joins before the old one leaves, and in Kubernetes and
+/// etcd, both would be the same node.
 pub(super) fn check_hostname(configs: &ConfigGenerator<'_>, existing: &Node, node: &DesiredNode) -> Result<(), Diagnostics> {
     let zone = existing.zone.as_str().unwrap_or_default();
     let config = configs.node_config(node, zone, &node.machine_type)?;

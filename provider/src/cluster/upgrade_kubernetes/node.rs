@@ -42,8 +42,8 @@ fn is_outdated(running: &MachineConfig, planned: &MachineConfig, component: Comp
     running.component_version(component) != planned.component_version(component)
 }
 
-/// Returns all planned nodes, control-plane nodes first, or `None` if all of them run the planned Kubernetes version. Fails if a node does not
-/// respond during an upgrade, because its version would be unknown.
+/// Returns all planned nodes, control-plane nodes first, or `None` if all of them run the planned Kubernetes version. Fails if a
+/// node does not respond during an upgrade, because its version would be unknown.
 pub(super) async fn read_outdated(
     cluster_context: &ClusterContext<'_>,
     operation: &Operation<'_>,

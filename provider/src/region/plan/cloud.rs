@@ -121,8 +121,8 @@ async fn named_machine_types(connection: &Connection) -> Result<Vec<MachineType>
     Ok(types.into_iter().flatten().collect())
 }
 
-/// Returns the first zones that offer all of `types`, because old zones of large regions lack new machine types. If no zone offers
-/// all of them, returns the first zones.
+/// Returns the first zones that offer all of `types`, because old zones of large regions lack new machine types. If no zone
+/// offers all of them, returns the first zones.
 fn default_zones(available: Vec<String>, types: &[MachineType]) -> Vec<String> {
     let offers_all = |zone: &&String| types.iter().all(|machine_type| machine_type.zones.contains(zone));
     let suitable: Vec<String> = available.iter().filter(offers_all).take(DEFAULT_ZONES).cloned().collect();

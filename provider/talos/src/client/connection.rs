@@ -163,8 +163,8 @@ impl tower::Service<http::Request<Body>> for Http {
     }
 }
 
-/// Records that a node rejects the client certificate. In TLS 1.3, it does that only after the handshake, and HTTP/2 keeps only the text of the
-/// error.
+/// Records that a node rejects the client certificate. In TLS 1.3, it does that only after the handshake, and HTTP/2 keeps only
+/// the text of the error.
 struct RejectionRecorder {
     stream: TlsStream<TcpStream>,
     rejection: Arc<OnceLock<ErrorKind>>,

@@ -27,7 +27,8 @@ pub enum ErrorKind {
         "the node rejected the client certificate (TLS alert `{0}`). The node belongs to another cluster, or its certificate authority was replaced."
     )]
     CertificateRejected(String),
-    /// The node's certificate is not accepted: another CA has signed it, it is not valid at this time, or it is for another address.
+    /// The node's certificate is not accepted: another CA has signed it, it is not valid at this time, or it is for another
+    /// address.
     #[error(
         "the node's certificate is not accepted: {0}. If its issuer is unknown, the node belongs to another cluster or is in maintenance mode."
     )]

@@ -22,8 +22,8 @@ pub struct EtcdMember {
 }
 
 impl EtcdMember {
-    /// Returns whether this is the member of the node with this spec. A member has no name until it starts, and a node can have another name
-    /// or address after a reboot.
+    /// Returns whether this is the member of the node with this spec. A member has no name until it starts, and a node can have
+    /// another name or address after a reboot.
     pub(crate) fn belongs_to(&self, spec: &EtcdSpec) -> bool {
         let address = |url: &String| url.strip_prefix("https://")?.parse::<SocketAddr>().ok().map(|address| address.ip());
         self.name == spec.name

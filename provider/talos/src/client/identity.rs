@@ -62,8 +62,8 @@ impl Identity {
         Ok(Self::new(bundle.kubernetes.crt.clone(), admin.crt, admin.key))
     }
 
-    /// Connects to `address`, like `HOST:PORT` or `[IPV6]:PORT`, and returns when the server's certificate expires. Returns an error if
-    /// it has already expired. Callers must set a timeout.
+    /// Connects to `address`, like `HOST:PORT` or `[IPV6]:PORT`, and returns when the server's certificate expires. Returns an
+    /// error if it has already expired. Callers must set a timeout.
     pub async fn server_certificate_expiry(&self, address: &str) -> io::Result<Option<OffsetDateTime>> {
         let (host, _) = split_port(address);
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;

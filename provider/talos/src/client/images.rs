@@ -14,8 +14,8 @@ pub enum ImageUser {
 }
 
 impl Client {
-    /// Pulls an image unless the node has it. Call it on a client [for silent calls](Client::for_silent_calls), because the node responds only at
-    /// the end.
+    /// Pulls an image unless the node has it. Call it on a client [for silent calls](Client::for_silent_calls), because the node
+    /// responds only at the end.
     pub async fn pull_image(&self, image: &str, user: ImageUser) -> Result<(), Error> {
         // Talos v1.13 deprecates this call, and v1.18 removes it.
         const CALL: &str = "ImagePull";

@@ -31,8 +31,8 @@ const ETCD_VOLUME: &str = "ETCD";
 /// When a config takes effect. Talos v1.14 removed the mode `reboot`, so use [`ApplyMode::Staged`] and [`Client::reboot`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApplyMode {
-    /// Immediately. Before v1.14, Talos refuses some changes in this mode with [`ErrorKind::InvalidArgument`]. Others take effect only at the next
-    /// boot: see [`crate::reboot`].
+    /// Immediately. Before v1.14, Talos refuses some changes in this mode with [`ErrorKind::InvalidArgument`]. Others take effect
+    /// only at the next boot: see [`crate::reboot`].
     NoReboot,
     /// After the next boot.
     Staged,
@@ -132,8 +132,8 @@ impl Client {
         self.single_message(CALL, response.messages).map(drop)
     }
 
-    /// Deletes the data of etcd, and reboots. The node keeps its machine config. Unless the machine config puts etcd on a partition of its own,
-    /// which it can since v1.14, this also deletes the data of all containers.
+    /// Deletes the data of etcd, and reboots. The node keeps its machine config. Unless the machine config puts etcd on a
+    /// partition of its own, which it can since v1.14, this also deletes the data of all containers.
     pub async fn delete_etcd_data(&self) -> Result<(), Error> {
         const CALL: &str = "Reset";
         let label = if self.is_partition(ETCD_VOLUME).await? { ETCD_VOLUME } else { "EPHEMERAL" };

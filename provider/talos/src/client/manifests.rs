@@ -16,8 +16,8 @@ const OWNER: &str = "k8s.ManifestController";
 const BOOTSTRAP_TOKEN: &str = "00-kubelet-bootstrapping-token";
 
 impl Client {
-    /// Returns Talos' own Kubernetes objects, such as kube-proxy and CoreDNS, as this node would install them. Leaves out inline manifests,
-    /// manifests from URLs, and the Secret with the bootstrap token.
+    /// Returns Talos' own Kubernetes objects, such as kube-proxy and CoreDNS, as this node would install them. Leaves out inline
+    /// manifests, manifests from URLs, and the Secret with the bootstrap token.
     pub async fn bootstrap_manifests(&self) -> Result<Vec<DynamicObject>, Error> {
         let resources = self
             .state(CALL, |mut api| {

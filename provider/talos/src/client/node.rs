@@ -85,8 +85,8 @@ impl Client {
         }
     }
 
-    /// Returns a client of the same node for calls during which the node is silent for minutes. It has a connection of its own, and does
-    /// not notice if the node loses power.
+    /// Returns a client of the same node for calls during which the node is silent for minutes. It has a connection of its own,
+    /// and does not notice if the node loses power.
     #[must_use]
     pub fn for_silent_calls(&self, timeout: Duration) -> Self {
         let Node { address, target, host, port, name, tls, .. } = &*self.node;

@@ -150,8 +150,8 @@ impl Client {
         Ok(spec.nodename)
     }
 
-    /// Returns the ID of the node's etcd member. `None` if the node is not a member, and also while its etcd is not healthy: during a boot,
-    /// or as long as it is a learner.
+    /// Returns the ID of the node's etcd member. `None` if the node is not a member, and also while its etcd is not healthy:
+    /// during a boot, or as long as it is a learner.
     pub async fn etcd_member_id(&self) -> Result<Option<u64>, Error> {
         match self.spec::<EtcdMemberSpec>("etcd", "EtcdMembers.etcd.talos.dev", "local").await {
             Ok(spec) => u64::from_str_radix(&spec.member_id, 16)
@@ -162,7 +162,8 @@ impl Client {
         }
     }
 
-    /// Returns how the node's etcd presents itself, even if it does not run. [`ErrorKind::NotFound`] until the node has an address.
+    /// Returns how the node's etcd presents itself, even if it does not run. [`ErrorKind::NotFound`] until the node has an
+    /// address.
     pub async fn etcd_spec(&self) -> Result<EtcdSpec, Error> {
         self.spec("etcd", "EtcdSpecs.etcd.talos.dev", "etcd").await
     }
@@ -172,8 +173,8 @@ impl Client {
         self.machine_config_with_id("v1alpha1").await
     }
 
-    /// Returns the machine config for the next boot. A node writes its config to disk when one is applied, and at its first boot. `None` if neither
-    /// has happened since it booted, and always before Talos v1.10.
+    /// Returns the machine config for the next boot. A node writes its config to disk when one is applied, and at its first boot.
+    /// `None` if neither has happened since it booted, and always before Talos v1.10.
     pub async fn next_machine_config(&self) -> Result<Option<Zeroizing<String>>, Error> {
         match self.machine_config_with_id("persistent").await {
             Ok(config) => Ok(Some(config)),

@@ -82,8 +82,8 @@ impl Client {
         SnapshotUpload { sender, call: tokio::spawn(call), client }
     }
 
-    /// Starts a new etcd cluster with the data of the uploaded snapshot and this node as its only member. `format` says whether the
-    /// snapshot ends with its SHA-256.
+    /// Starts a new etcd cluster with the data of the uploaded snapshot and this node as its only member. `format` says whether
+    /// the snapshot ends with its SHA-256.
     pub async fn bootstrap_from_snapshot(&self, format: SnapshotFormat) -> Result<(), Error> {
         let recover_skip_hash_check = format == SnapshotFormat::WithoutHash;
         self.send_bootstrap(wire::BootstrapRequest { recover_etcd: true, recover_skip_hash_check }).await

@@ -53,8 +53,8 @@ struct FilesSpec {
 }
 
 impl Client {
-    /// Returns the versions that the pod of each component must have, by component, such as `kube-apiserver`. They change with the machine
-    /// config.
+    /// Returns the versions that the pod of each component must have, by component, such as `kube-apiserver`. They change with
+    /// the machine config.
     pub async fn component_config_versions(&self) -> Result<BTreeMap<&'static str, PodVersions>, Error> {
         let (config_files, secrets) = tokio::try_join!(
             self.files_version("ConfigStatuses.kubernetes.talos.dev"),
@@ -80,8 +80,8 @@ impl Client {
         }
     }
 
-    /// Returns the image in the config of a component, or `None` for the kubelet and kube-proxy, which are no static pods. Talos takes a moment to
-    /// process a new machine config.
+    /// Returns the image in the config of a component, or `None` for the kubelet and kube-proxy, which are no static pods. Talos
+    /// takes a moment to process a new machine config.
     pub async fn component_image(&self, component: &str) -> Result<Option<String>, Error> {
         let Some((_, resource_type)) = COMPONENTS.iter().find(|(name, _)| *name == component) else { return Ok(None) };
         self.component_spec::<ComponentSpec>(resource_type, component).await.map(|(spec, _)| Some(spec.image))
@@ -89,8 +89,8 @@ impl Client {
 
     /// Returns the description of a component, and its version, which the component's pod has as an annotation.
     ///
-    /// Since v1.14, Talos has two: one with the settings, and one that merges them with its defaults. Only the second counts: a setting that
-    /// equals the default changes no pod.
+    /// Since v1.14, Talos has two: one with the settings, and one that merges them with its defaults. Only the second counts: a
+    /// setting that equals the default changes no pod.
     async fn component_spec<S: DeserializeOwned>(&self, resource_type: &str, component: &str) -> Result<(S, String), Error> {
         match self.spec_and_version(NAMESPACE, resource_type, &format!("final-{component}")).await {
             Err(Error { kind: ErrorKind::NotFound(_), .. }) => self.spec_and_version(NAMESPACE, resource_type, component).await,
@@ -108,8 +108,8 @@ impl Client {
         }
     }
 
-    /// Returns whether the node's API server accepts connections. Its pod has no probes, so the kubelet already reports it as ready when the
-    /// container starts, even if that exits at once.
+    /// Returns whether the node's API server accepts connections. Its pod has no probes, so the kubelet already reports it as
+    /// ready when the container starts, even if that exits at once.
     pub async fn api_server_listens(&self) -> Result<bool, Error> {
         let port = self.component_spec::<ApiServerSpec>(API_SERVER_CONFIG, API_SERVER).await?.0.local_port;
         for path in ["/proc/net/tcp6", "/proc/net/tcp"] {

@@ -48,8 +48,8 @@ impl Client {
         Ok(schematic.map(|extension| extension.metadata.version))
     }
 
-    /// Upgrades Talos. Once the node has pulled the image, it responds, drains itself, runs the installer and reboots. If the installer
-    /// fails, it reboots into the old version.
+    /// Upgrades Talos. Once the node has pulled the image, it responds, drains itself, runs the installer and reboots. If the
+    /// installer fails, it reboots into the old version.
     ///
     /// For nodes up to v1.12. Later ones have [`Client::pull_installer`] and [`Client::run_installer`].
     pub async fn upgrade(&self, image: &str) -> Result<(), Error> {

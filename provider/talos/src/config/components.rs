@@ -58,7 +58,8 @@ impl Component {
         }
     }
 
-    /// Returns the settings in a config, and the prefix of their paths in messages: `cluster.apiServer.` or `KubeAPIServerConfig: `.
+    /// Returns the settings in a config, and the prefix of their paths in messages: `cluster.apiServer.` or
+    /// `KubeAPIServerConfig: `.
     pub(crate) fn settings(self, documents: &Documents) -> Option<(String, &ConfigValue)> {
         let place = self.place();
         let in_main_document = documents.main().and_then(|document| document.at(&place));

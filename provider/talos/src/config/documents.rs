@@ -90,8 +90,8 @@ impl Documents {
     }
 }
 
-/// Compares two documents. When `talosctl` patches a config, it adds empty sections to the documents of Kubernetes, such as `nodeIP: {}`. They
-/// mean nothing there (fields without `omitempty` in `pkg/machinery/config/types/k8s` of Talos).
+/// Compares two documents. When `talosctl` patches a config, it adds empty sections to the documents of Kubernetes, such as
+/// `nodeIP: {}`. They mean nothing there (fields without `omitempty` in `pkg/machinery/config/types/k8s` of Talos).
 fn is_equivalent(one: &ConfigValue, other: &ConfigValue) -> bool {
     let is_kubernetes = one.text_at(&["kind"]).is_some_and(|kind| kind.starts_with("Kube"));
     let (true, Some(one), Some(other)) = (is_kubernetes, one.as_map(), other.as_map()) else { return one.is_equivalent(other) };

@@ -120,8 +120,8 @@ fn keeps_elements(before: &Documents, after: &Documents, (kind, path): (Kind, &[
     elements(before).iter().all(|old| elements(after).iter().any(|new| new.is_equivalent(old)))
 }
 
-/// Returns the keys with which the API server encrypts secrets in etcd. A patch can add others, but the API server needs the existing ones to
-/// read the secrets.
+/// Returns the keys with which the API server encrypts secrets in etcd. A patch can add others, but the API server needs the
+/// existing ones to read the secrets.
 fn encryption_keys(documents: &Documents) -> Vec<&ConfigValue> {
     let Some(document) = documents.get(ENCRYPTION) else { return Vec::new() };
     let resources = list(document, &["config", "resources"]).iter();

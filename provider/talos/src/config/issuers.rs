@@ -26,7 +26,8 @@ impl MachineConfig {
         }
     }
 
-    /// Returns the config of a control-plane node with other issuers. The audiences of tokens stay the same. Requires Talos v1.13.
+    /// Returns the config of a control-plane node with other issuers. The audiences of tokens stay the same. Requires Talos
+    /// v1.13.
     #[must_use]
     pub fn with_service_account_issuers(&self, issuer: &str, accepted: &str) -> Self {
         let mut documents = self.documents().clone();

@@ -18,7 +18,8 @@ pub enum Error {
         /// The cause.
         reason: String,
     },
-    /// The server's certificate is not accepted: another CA has signed it, it is not valid at this time, or it is for another address.
+    /// The server's certificate is not accepted: another CA has signed it, it is not valid at this time, or it is for another
+    /// address.
     #[error("{call}: the certificate of the Kubernetes API at `{server}` is not accepted: {reason}")]
     Untrusted {
         /// The request.

@@ -13,7 +13,8 @@ use super::{Error, KubernetesClient};
 /// The field manager of Talos and `talosctl` (`pkg/machinery/constants` of Talos).
 const FIELD_MANAGER: &str = "talos";
 
-/// Since v1.13, Talos marks the objects of its inventory with this annotation. `talosctl upgrade-k8s` prunes them by the inventory.
+/// Since v1.13, Talos marks the objects of its inventory with this annotation. `talosctl upgrade-k8s` prunes them by the
+/// inventory.
 const INVENTORY_ANNOTATION: &str = "config.k8s.io/owning-inventory";
 const INVENTORY: &str = "talos-bootstrap-manifests-inventory";
 
@@ -56,7 +57,8 @@ impl KubernetesClient {
         Ok(Applied::Done)
     }
 
-    /// Returns how many nodes run the current version of kube-proxy, as a status for the user. `None` if all do, or if there is no kube-proxy.
+    /// Returns how many nodes run the current version of kube-proxy, as a status for the user. `None` if all do, or if there is
+    /// no kube-proxy.
     pub async fn kube_proxy_progress(&self) -> Result<Option<String>, Error> {
         let api = self.api::<DaemonSet>("kube-system");
         let Some(daemon_set) = self.request(|| "get DaemonSet kube-proxy".to_owned(), api.get_opt("kube-proxy")).await? else {

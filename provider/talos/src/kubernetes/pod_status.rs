@@ -42,8 +42,8 @@ pub struct PodStatus {
     pub waiting: Option<String>,
     /// Since when it is ready, or not ready.
     pub since: Option<Time>,
-    /// How long the kubelet waits before it starts a crashed container again, or the longest of several. Restarts do not tell whether a
-    /// container keeps crashing, because they include those of earlier boots.
+    /// How long the kubelet waits before it starts a crashed container again, or the longest of several. Restarts do not tell
+    /// whether a container keeps crashing, because they include those of earlier boots.
     pub back_off: Option<Duration>,
     /// When a container crashed last.
     pub crashed_at: Option<Time>,

@@ -1,8 +1,8 @@
-//! What each minor version of Kubernetes has removed. A component exits if it gets a flag, feature gate or admission plugin that it does
-//! not have.
+//! What each minor version of Kubernetes has removed. A component exits if it gets a flag, feature gate or admission plugin that
+//! it does not have.
 //!
-//! Source: the checks of `talosctl upgrade-k8s` (`kubernetes/upgrade/checks.go` of siderolabs/go-kubernetes v0.2.41), which link the
-//! change in Kubernetes for most entries.
+//! Source: the checks of `talosctl upgrade-k8s` (`kubernetes/upgrade/checks.go` of siderolabs/go-kubernetes v0.2.41), which link
+//! the change in Kubernetes for most entries.
 
 use crate::config::Component;
 

@@ -12,7 +12,8 @@ use crate::config::parse_taint;
 
 impl KubernetesClient {
     /// Replaces the taints `previous` of a node with `planned`, and keeps all others. Both have the form `KEY=VALUE:EFFECT` or
-    /// `KEY:EFFECT`. Returns a 409 error if someone else changes the node at the same time, and does nothing if it does not exist.
+    /// `KEY:EFFECT`. Returns a 409 error if someone else changes the node at the same time, and does nothing if it does not
+    /// exist.
     pub async fn replace_taints(&self, name: &str, previous: &[String], planned: &[String]) -> Result<(), Error> {
         let api: Api<corev1::Node> = self.api_of_all_namespaces();
         let node = match self.request(|| format!("get node {name}"), api.get(name)).await {

@@ -57,8 +57,8 @@ impl Operation<'_> {
     /// Returns whether etcd has started on any of these nodes. If not, it is safe to bootstrap any of them, even if another
     /// node was chosen before.
     ///
-    /// Returns `true` as soon as one node has started etcd. Returns `false` only after every node has responded twice, because a node that
-    /// boots with etcd data also looks unbootstrapped for a moment.
+    /// Returns `true` as soon as one node has started etcd. Returns `false` only after every node has responded twice, because a
+    /// node that boots with etcd data also looks unbootstrapped for a moment.
     pub async fn is_etcd_bootstrapped(&self, control_plane: &[String]) -> Result<bool, Error> {
         const SECOND_CHECK_AFTER: Duration = Duration::from_secs(5);
         if self.has_etcd_started(control_plane).await? {

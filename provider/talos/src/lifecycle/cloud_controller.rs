@@ -33,8 +33,8 @@ impl Operation<'_> {
         .await
     }
 
-    /// Lets the controller initialize a node that has registered without it. The controller skips nodes without its taint. If it does not
-    /// remove the taint in time, this does.
+    /// Lets the controller initialize a node that has registered without it. The controller skips nodes without its taint. If it
+    /// does not remove the taint in time, this does.
     pub async fn initialize_node(&self, name: &str) -> Result<(), Error> {
         /// How long the removal may take after the deadline.
         const CLEAN_UP: Duration = Duration::from_secs(30);

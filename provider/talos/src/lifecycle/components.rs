@@ -28,8 +28,9 @@ impl Operation<'_> {
         operation.poll_kubernetes("Checking for objects of removed APIs", REJECTION_GRACE_PERIOD, check).await
     }
 
-    /// Waits until the static pod of a component runs this image on a control-plane node, and all of the node's static pods are ready. The
-    /// kubelet and kube-proxy have no static pod: see [`Operation::wait_for_kubelet_version`] and [`Operation::sync_manifests`].
+    /// Waits until the static pod of a component runs this image on a control-plane node, and all of the node's static pods are
+    /// ready. The kubelet and kube-proxy have no static pod: see [`Operation::wait_for_kubelet_version`] and
+    /// [`Operation::sync_manifests`].
     pub async fn wait_for_component(&self, address: &str, component: Component, image: &str) -> Result<(), Error> {
         const STEP: &str = "Waiting for the new static pod";
         let node = &self.talos.node(address);

@@ -63,7 +63,8 @@ impl Operation<'_> {
         Ok(outcome)
     }
 
-    /// Applies `config` without a reboot, even if the node already uses it. This also replaces a config that was staged for the next boot.
+    /// Applies `config` without a reboot, even if the node already uses it. This also replaces a config that was staged for the
+    /// next boot.
     pub async fn replace_config(&self, node: &str, config: &str) -> Result<(), Error> {
         self.send_config(&self.talos.node(node), config, ApplyMode::NoReboot).await?;
         self.wait_for_config(node, config).await

@@ -43,7 +43,8 @@ pub enum Drained {
 
 impl Operation<'_> {
     /// Cordons a node and evicts its pods as their disruption budgets allow. Waits until they are gone, at most for
-    /// [`Operation::drain_timeout`]. Pods of DaemonSets and static pods stay. To use the node again, call [`Operation::uncordon`].
+    /// [`Operation::drain_timeout`]. Pods of DaemonSets and static pods stay. To use the node again, call
+    /// [`Operation::uncordon`].
     pub async fn drain(&self, name: &str) -> Result<Drained, Error> {
         // Since when a dead node has only terminating pods.
         let only_terminating = &Mutex::new(None::<Instant>);

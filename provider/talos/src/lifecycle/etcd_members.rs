@@ -18,8 +18,8 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(30);
 const REMOVE_STEP: &str = "Removing an etcd member";
 
 impl Operation<'_> {
-    /// Takes a control-plane node out of etcd, and waits until none of the `remaining` control-plane nodes lists it. Moves leadership away
-    /// first. If the node does not respond, or has no address, the others remove its member.
+    /// Takes a control-plane node out of etcd, and waits until none of the `remaining` control-plane nodes lists it. Moves
+    /// leadership away first. If the node does not respond, or has no address, the others remove its member.
     ///
     /// Also removes all other members that belong to none of the `remaining` nodes, so pass every control-plane node that stays.
     pub async fn leave_etcd(&self, node: Option<&str>, remaining: &[String]) -> Result<(), Error> {

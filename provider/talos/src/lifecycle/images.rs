@@ -14,8 +14,8 @@ use crate::client::{Client, ErrorKind, ImageUser};
 
 const STEP: &str = "Pulling the images";
 
-/// Timeout of a single image. Up to v1.13, Talos retries for 20 minutes, unless the image does not exist. Since v1.14, it returns every error at
-/// once.
+/// Timeout of a single image. Up to v1.13, Talos retries for 20 minutes, unless the image does not exist. Since v1.14, it returns
+/// every error at once.
 const PULL_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// How long pulling all images may take, including retries when a registry does not respond.

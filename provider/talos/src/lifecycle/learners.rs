@@ -1,8 +1,8 @@
 //! Learners of etcd that can never vote.
 //!
 //! Talos promotes a learner only in the boot in which it has joined, and only for ten minutes (`promoteMember` in
-//! `internal/app/machined/pkg/system/services/etcd.go`). After a reboot, the node stays a learner, and etcd accepts no other new member. A node
-//! without etcd data removes its previous member and joins again.
+//! `internal/app/machined/pkg/system/services/etcd.go`). After a reboot, the node stays a learner, and etcd accepts no other new
+//! member. A node without etcd data removes its previous member and joins again.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -24,8 +24,9 @@ const PROMOTION_TIMEOUT: Duration = Duration::from_mins(10);
 struct SeenLearners(BTreeMap<String, Instant>);
 
 impl Operation<'_> {
-    /// Waits until all learners vote, and returns the nodes that will not. A learner is stranded when its etcd has run for ten minutes, or when
-    /// this wait has seen it for that long. One that has rebooted is stranded earlier, but no API shows that. Ignores nodes that do not respond.
+    /// Waits until all learners vote, and returns the nodes that will not. A learner is stranded when its etcd has run for ten
+    /// minutes, or when this wait has seen it for that long. One that has rebooted is stranded earlier, but no API shows that.
+    /// Ignores nodes that do not respond.
     pub async fn stranded_learners(&self, control_plane: &[String]) -> Result<Vec<String>, Error> {
         let seen = &Mutex::new(SeenLearners::default());
         self.wait_until("Waiting for the learners of etcd", || async move {
@@ -79,8 +80,8 @@ pub async fn is_stranded_learner(node: &Client) -> bool {
 }
 
 impl SeenLearners {
-    /// Returns whether Talos will never promote a learner whose etcd has run for `uptime`. That starts at zero when etcd restarts, so the time for
-    /// which this wait has seen the learner counts too.
+    /// Returns whether Talos will never promote a learner whose etcd has run for `uptime`. That starts at zero when etcd
+    /// restarts, so the time for which this wait has seen the learner counts too.
     fn is_stranded(&mut self, address: &str, uptime: Duration, now: Instant) -> bool {
         let since = *self.0.entry(address.to_owned()).or_insert(now);
         uptime.max(now.duration_since(since)) >= PROMOTION_TIMEOUT

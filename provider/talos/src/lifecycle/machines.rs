@@ -37,8 +37,8 @@ impl Operation<'_> {
         .await
     }
 
-    /// Waits until Talos reports all machines as running and ready at the same time. Meanwhile, starts the kubelet and extension services again if
-    /// they have failed.
+    /// Waits until Talos reports all machines as running and ready at the same time. Meanwhile, starts the kubelet and extension
+    /// services again if they have failed.
     ///
     /// A control-plane node becomes ready only after etcd is bootstrapped and the node has joined it.
     pub async fn wait_for_machines(&self, nodes: &[String], readiness: NodeReadiness) -> Result<(), Error> {
@@ -62,8 +62,8 @@ fn reason_not_ready(status: &MachineStatus, readiness: NodeReadiness) -> Option<
     let unmet: Vec<String> = status
         .unmet
         .iter()
-        // Without a CNI, a registered node stays `not ready`, which does not count. An unregistered node has another reason: `status is not
-        // available yet`.
+        // Without a CNI, a registered node stays `not ready`, which does not count. An unregistered node has another reason:
+        // `status is not available yet`.
         .filter(|unmet| {
             !(readiness == NodeReadiness::Registered && unmet.name == "nodeReady" && unmet.reason.ends_with("is not ready"))
         })

@@ -17,11 +17,11 @@ const APPLY_TIMEOUT: Duration = Duration::from_mins(3);
 const ROLLOUT_TIMEOUT: Duration = Duration::from_mins(10);
 
 impl Operation<'_> {
-    /// Applies Talos' own manifests, as a control-plane node generates them from its machine config, and waits for kube-proxy. Inline
-    /// manifests stay as they are, because other tools may manage them by now. Nothing is deleted.
+    /// Applies Talos' own manifests, as a control-plane node generates them from its machine config, and waits for kube-proxy.
+    /// Inline manifests stay as they are, because other tools may manage them by now. Nothing is deleted.
     ///
-    /// `kube_proxy` is the image that the node's machine config has, or `None` if the cluster has no kube-proxy. `in_inventory` says whether
-    /// Talos keeps an inventory, which it does since v1.13.
+    /// `kube_proxy` is the image that the node's machine config has, or `None` if the cluster has no kube-proxy. `in_inventory`
+    /// says whether Talos keeps an inventory, which it does since v1.13.
     pub async fn sync_manifests(&self, address: &str, kube_proxy: Option<&str>, in_inventory: bool) -> Result<(), Error> {
         let node = &self.talos.node(address);
         let operation = &self.with_deadline(self.deadline.min(Instant::now() + APPLY_TIMEOUT));

@@ -13,12 +13,13 @@ const KUBELET: &str = "kubelet";
 /// Includes the time to pull a new image.
 const KUBELET_TIMEOUT: Duration = Duration::from_mins(7);
 
-/// How long Talos may take to notice that a new machine config changes the settings of the kubelet. If they stay the same, nothing says so.
+/// How long Talos may take to notice that a new machine config changes the settings of the kubelet. If they stay the same,
+/// nothing says so.
 const NOTICE_TIME: Duration = Duration::from_secs(2);
 
 impl Operation<'_> {
-    /// Waits until the kubelet of a node is healthy with the current machine config, for which Talos restarts it. If Talos gives up, for example
-    /// because it cannot find the image for about two minutes, starts the kubelet again once.
+    /// Waits until the kubelet of a node is healthy with the current machine config, for which Talos restarts it. If Talos gives
+    /// up, for example because it cannot find the image for about two minutes, starts the kubelet again once.
     pub async fn wait_for_kubelet(&self, address: &str) -> Result<(), super::Error> {
         const STEP: &str = "Waiting for the kubelet";
         let started = Instant::now();
@@ -58,8 +59,8 @@ impl Operation<'_> {
     }
 }
 
-/// Returns what Talos says about services and static pods that keep a machine from being ready. Starts failed services again: Talos gives
-/// up if it cannot find an image for about two minutes.
+/// Returns what Talos says about services and static pods that keep a machine from being ready. Starts failed services again:
+/// Talos gives up if it cannot find an image for about two minutes.
 pub(super) async fn explain_and_restart_services(node: &Client, status: &MachineStatus) -> Vec<String> {
     let is_unmet = |name: &str| status.unmet.iter().any(|unmet| unmet.name == name);
     let mut reasons = Vec::new();
@@ -82,7 +83,8 @@ async fn restart_failed_services(node: &Client) -> Result<Vec<String>, Error> {
     Ok(reasons)
 }
 
-/// Starts a failed service again, if Talos lets clients start it: the kubelet and extensions. Returns whether Talos has accepted it.
+/// Starts a failed service again, if Talos lets clients start it: the kubelet and extensions. Returns whether Talos has accepted
+/// it.
 async fn restart_failed(node: &Client, service: &Service) -> bool {
     if service.state != "Failed" || !(service.id == KUBELET || service.id.starts_with("ext-")) {
         return false;

@@ -45,15 +45,16 @@ impl Operation<'_> {
         self.talos.node(&node).etcd_snapshot().await.map_err(|source| Error::Node { step: STEP, source })
     }
 
-    /// Bootstraps etcd on `node` with the data of the snapshot that was uploaded to it, and waits until etcd runs. The same rules apply as
-    /// for [`Operation::bootstrap`]. `format` says whether the snapshot ends with its SHA-256.
+    /// Bootstraps etcd on `node` with the data of the snapshot that was uploaded to it, and waits until etcd runs. The same rules
+    /// apply as for [`Operation::bootstrap`]. `format` says whether the snapshot ends with its SHA-256.
     pub async fn bootstrap_from_snapshot(&self, node: &str, format: SnapshotFormat) -> Result<Bootstrap, Error> {
         let bootstrap = self.bootstrap_from(node, Some(format)).await?;
         self.wait_for_restored_etcd(node).await?;
         Ok(bootstrap)
     }
 
-    /// Waits until etcd runs. If it cannot read the snapshot, Talos does not start it again (`recoverFromSnapshot` in `services/etcd.go`).
+    /// Waits until etcd runs. If it cannot read the snapshot, Talos does not start it again (`recoverFromSnapshot` in
+    /// `services/etcd.go`).
     async fn wait_for_restored_etcd(&self, address: &str) -> Result<(), Error> {
         let node = &self.talos.node(address);
         let check = || async move {

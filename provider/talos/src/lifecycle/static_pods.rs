@@ -25,8 +25,8 @@ const TIMEOUT: Duration = Duration::from_mins(7);
 /// The wait fails if the API server has exited this often while the Kubernetes API does not respond.
 const MAX_API_SERVER_EXITS: usize = 3;
 
-/// While the Kubernetes API responds, the wait fails if the kubelet waits this long before it starts a container again. That is after the fourth
-/// crash in a row: it waits 10 s after the second one, and then twice as long each time.
+/// While the Kubernetes API responds, the wait fails if the kubelet waits this long before it starts a container again. That is
+/// after the fourth crash in a row: it waits 10 s after the second one, and then twice as long each time.
 const CRASH_LOOP_BACK_OFF: Duration = Duration::from_secs(40);
 
 /// How often to ask for the log of a crashed container. The kubelet deletes it when it starts the next one.
@@ -36,8 +36,8 @@ const LOG_ATTEMPTS: usize = 5;
 const START_TIME: Duration = Duration::from_mins(1);
 
 impl Operation<'_> {
-    /// Waits until the static pods of a control-plane node run its current machine config and are ready. Fails if one of them keeps
-    /// crashing. Wait for the kubelet first: see [`Operation::wait_for_kubelet`].
+    /// Waits until the static pods of a control-plane node run its current machine config and are ready. Fails if one of them
+    /// keeps crashing. Wait for the kubelet first: see [`Operation::wait_for_kubelet`].
     pub async fn wait_for_static_pods(&self, node: &str) -> Result<(), Error> {
         let started = Instant::now();
         let names = self.node_names(&[node.to_owned()]).await?;
@@ -93,8 +93,8 @@ impl Operation<'_> {
         Ok(if pending.is_empty() { Check::Ready(()) } else { Check::Pending(first_few(&pending)) })
     }
 
-    /// Waits until the API servers of control-plane nodes accept connections. Talos can report a node as ready before it starts one.
-    /// Meanwhile, starts the kubelet again if it has failed.
+    /// Waits until the API servers of control-plane nodes accept connections. Talos can report a node as ready before it starts
+    /// one. Meanwhile, starts the kubelet again if it has failed.
     pub async fn wait_for_api_servers(&self, nodes: &[String]) -> Result<(), Error> {
         self.poll_nodes("Waiting for the Kubernetes API servers", nodes, Recheck::No, |node| async move {
             if node.api_server_listens().await? {

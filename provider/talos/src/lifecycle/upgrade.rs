@@ -23,7 +23,8 @@ use crate::{
 const INSTALL_STEP: &str = "Installing Talos";
 const REBOOT_STEP: &str = "Rebooting into the new version of Talos";
 
-/// How long pulling an installer image and running it may take together. The Image Factory builds an image when it is requested for the first time.
+/// How long pulling an installer image and running it may take together. The Image Factory builds an image when it is requested
+/// for the first time.
 const INSTALL_TIMEOUT: Duration = Duration::from_mins(15);
 
 /// How long a node may take from the request until it runs another version.
@@ -84,8 +85,8 @@ impl Operation<'_> {
         .await
     }
 
-    /// Installs the version of an installer image for the next boot of a node. If an installer already runs, for example that of an interrupted
-    /// upgrade, waits for it first.
+    /// Installs the version of an installer image for the next boot of a node. If an installer already runs, for example that of
+    /// an interrupted upgrade, waits for it first.
     ///
     /// Only for nodes that [install without a reboot](TalosVersion::installs_for_next_boot).
     pub async fn install_talos(&self, node: &str, image: &str) -> Result<(), Error> {
@@ -128,10 +129,11 @@ impl Operation<'_> {
             .await
     }
 
-    /// Reboots a node into `wanted` and waits until it runs. A node before v1.13 also installs it now, from `image`; a later one ignores
-    /// `image`. The node must be drained, and etcd must keep its quorum without it.
+    /// Reboots a node into `wanted` and waits until it runs. A node before v1.13 also installs it now, from `image`; a later one
+    /// ignores `image`. The node must be drained, and etcd must keep its quorum without it.
     ///
-    /// Does nothing if the node already runs `wanted`. Does not wait until the node is ready: see [`Operation::wait_for_machines`].
+    /// Does nothing if the node already runs `wanted`. Does not wait until the node is ready: see
+    /// [`Operation::wait_for_machines`].
     pub async fn boot_talos(&self, node: &str, wanted: &Installation, image: &str) -> Result<(), Error> {
         let operation = &self.with_deadline(self.deadline.min(Instant::now() + REBOOT_TIMEOUT));
         let current = operation.installation(node).await?;
@@ -201,8 +203,8 @@ impl Operation<'_> {
         .await
     }
 
-    /// Moves etcd's leadership away from a control-plane node before it goes down, so that the Kubernetes API does not wait for an election.
-    /// Gives up after 20 s, because the election also works.
+    /// Moves etcd's leadership away from a control-plane node before it goes down, so that the Kubernetes API does not wait for
+    /// an election. Gives up after 20 s, because the election also works.
     pub async fn move_etcd_leadership(&self, control_plane: &[String], node: &str) {
         if control_plane.len() < 2 {
             return;
@@ -237,8 +239,8 @@ async fn read_installation(client: &Client) -> Result<Installation, client::Erro
     Ok(Installation { version: TalosVersion::parse(&version).map_err(malformed)?, schematic })
 }
 
-/// Waits for a call during which the node may be silent for minutes. Fails if the node reboots or does not respond to other calls. `name` is
-/// the call in that error.
+/// Waits for a call during which the node may be silent for minutes. Fails if the node reboots or does not respond to other
+/// calls. `name` is the call in that error.
 async fn unless_node_goes_down<T>(
     client: &Client,
     boot_id: &str,

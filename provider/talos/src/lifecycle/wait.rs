@@ -13,8 +13,8 @@ use crate::client::{self, Client, ErrorKind};
 const SHORTEST_INTERVAL: Duration = Duration::from_millis(250);
 const LONGEST_INTERVAL: Duration = Duration::from_secs(3);
 
-/// The interval is the time that has passed, divided by this. A wait then ends at most about 5 % later than it could, which adds up: a
-/// rolling update waits for every node.
+/// The interval is the time that has passed, divided by this. A wait then ends at most about 5 % later than it could, which adds
+/// up: a rolling update waits for every node.
 const INTERVAL_DIVISOR: u32 = 20;
 
 /// A status that was reported within this time is not reported again.
@@ -147,9 +147,9 @@ impl Operation<'_> {
     }
 }
 
-/// Decides which errors of nodes to retry: all except those that say that the node will never accept the call. It retries more errors
-/// than [`client::Error::is_transient`] names, because `NotFound` and `FailedPrecondition`, for example, can pass while a node boots. Rejected
-/// certificates are retried for [`REJECTION_GRACE_PERIOD`].
+/// Decides which errors of nodes to retry: all except those that say that the node will never accept the call. It retries more
+/// errors than [`client::Error::is_transient`] names, because `NotFound` and `FailedPrecondition`, for example, can pass while a
+/// node boots. Rejected certificates are retried for [`REJECTION_GRACE_PERIOD`].
 #[derive(Default)]
 pub(super) struct RetryPolicy {
     rejected_since: BTreeMap<String, Instant>,
@@ -204,7 +204,8 @@ mod tests {
 
     const NODE: &str = "10.0.0.1";
 
-    /// Runs a check that is rejected, then succeeds, and is rejected again. The first interval of the polls is longer than the grace period.
+    /// Runs a check that is rejected, then succeeds, and is rejected again. The first interval of the polls is longer than the
+    /// grace period.
     fn run<E>(calls: &AtomicUsize, rejection: E) -> Ready<Result<Check<()>, E>> {
         ready(match calls.fetch_add(1, Ordering::SeqCst) {
             0 | 2 => Err(rejection),

@@ -6,8 +6,8 @@ use super::{Violation, entries, worker_label};
 
 /// Returns the labels and taints in the config of a worker that Kubernetes forbids. Control-plane nodes can have them.
 ///
-/// Talos sets all of them in one request with the permissions of the kubelet. If the NodeRestriction admission plugin refuses one of
-/// them, the node gets none.
+/// Talos sets all of them in one request with the permissions of the kubelet. If the NodeRestriction admission plugin refuses one
+/// of them, the node gets none.
 pub fn forbidden_on_workers(config: &MachineConfig) -> Vec<Violation> {
     let documents = config.documents();
     let separate = documents.get("KubeNodeConfig");

@@ -65,8 +65,8 @@ const KUBELET_LABELS: [&str; 11] = [
 
 /// Validates the key of a worker's label in its machine config.
 ///
-/// Talos sets these labels with the permissions of the kubelet, and the NodeRestriction admission plugin allows kubelets only some labels below
-/// `kubernetes.io`.
+/// Talos sets these labels with the permissions of the kubelet, and the NodeRestriction admission plugin allows kubelets only
+/// some labels below `kubernetes.io`.
 pub fn worker_label(key: &str) -> Result<(), String> {
     qualified_name(key)?;
     let Some((prefix, _)) = key.split_once('/') else {

@@ -6,8 +6,8 @@ use crate::value::{ConfigValue, Map};
 
 use super::Violation;
 
-/// Returns the flags, feature gates and admission plugins with which a component exits as soon as it starts, because its version has
-/// removed them.
+/// Returns the flags, feature gates and admission plugins with which a component exits as soon as it starts, because its version
+/// has removed them.
 pub fn removed_by_kubernetes(config: &MachineConfig) -> Vec<Violation> {
     let mut violations = Vec::new();
     for component in Component::ALL {

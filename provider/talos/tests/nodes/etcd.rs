@@ -21,8 +21,8 @@ use crate::{
 #[derive(Default)]
 struct Etcd {
     members: Vec<wire::EtcdMember>,
-    /// The IDs of the nodes on which Talos does not regard etcd as healthy, for example right after a boot. They do not know their
-    /// member IDs.
+    /// The IDs of the nodes on which Talos does not regard etcd as healthy, for example right after a boot. They do not know
+    /// their member IDs.
     unhealthy: Vec<u64>,
     leader: u64,
     /// The IDs of the nodes that removed a member, in order.

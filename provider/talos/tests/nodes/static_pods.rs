@@ -54,8 +54,8 @@ fn respond(method: &str, request: &[u8]) -> GrpcResponse {
     }
 }
 
-/// Returns a pod. `crash` are its restarts, the time before the next one, and when it crashed last. It became ready or not ready a
-/// minute after midnight.
+/// Returns a pod. `crash` are its restarts, the time before the next one, and when it crashed last. It became ready or not ready
+/// a minute after midnight.
 fn pod(component: &str, crash: Option<(u32, &str, &str)>) -> Value {
     let (restarts, state, last_state) = match crash {
         None => (0, json!({ "running": {} }), json!({})),

@@ -1,5 +1,5 @@
-# Default Pod Security level: `restricted` instead of Talos' `baseline`. Namespaces can choose another level with labels. As in Talos'
-# defaults, `kube-system` is exempt.
+# Default Pod Security level: `restricted` instead of Talos' `baseline`. Namespaces can choose another level with labels. As in
+# Talos' defaults, `kube-system` is exempt.
 apiVersion: v1alpha1
 kind: KubeAdmissionControlConfig
 name: PodSecurity

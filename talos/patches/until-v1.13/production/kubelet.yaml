@@ -3,7 +3,8 @@ machine:
   kubelet:
     extraArgs:
       # Request serving certificates from the cluster's CA, so that the API server and metrics-server can verify them. This needs
-      # kubelet-serving-cert-approver, which Flux installs: until it approves the requests, `kubectl logs` and `kubectl exec` fail.
+      # kubelet-serving-cert-approver, which Flux installs: until it approves the requests, `kubectl logs` and `kubectl exec`
+      # fail.
       rotate-server-certificates: "true"
     extraConfig:
       # Limit fork bombs to their pod.

@@ -1,6 +1,7 @@
 //! moto's responses to reads, until the next write. Most requests are polls and refreshes, and moto needs milliseconds for each.
 //!
-//! moto's state does not depend on time. Delays and eventual consistency are added to its responses later, so the cache does not hide them.
+//! moto's state does not depend on time. Delays and eventual consistency are added to its responses later, so the cache does not
+//! hide them.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -18,7 +19,8 @@ struct State {
     responses: HashMap<Key, Response>,
     /// Number of writes that have started.
     started: u64,
-    /// Number of writes that moto has answered. If a client cancels a write, moto can still apply it later: nothing is cached after that.
+    /// Number of writes that moto has answered. If a client cancels a write, moto can still apply it later: nothing is cached
+    /// after that.
     answered: u64,
 }
 

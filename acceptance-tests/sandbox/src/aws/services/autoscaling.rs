@@ -1,8 +1,10 @@
-//! EC2 Auto Scaling, for groups in one subnet with a mixed instances policy. moto is not used, because its instances would run no nodes.
+//! EC2 Auto Scaling, for groups in one subnet with a mixed instances policy. moto is not used, because its instances would run no
+//! nodes.
 //!
-//! [`settings`] validates groups, [`describe`] returns them, and [`scaling`] launches and terminates their instances. Unless a comment names
-//! another source, the rules are from the Auto Scaling API reference. It lists `AlreadyExists`, `LimitExceeded` and `ResourceInUse` with their
-//! actions. Other invalid requests get `ValidationError` from its "Common Errors". AWS does not document the messages.
+//! [`settings`] validates groups, [`describe`] returns them, and [`scaling`] launches and terminates their instances. Unless a
+//! comment names another source, the rules are from the Auto Scaling API reference. It lists `AlreadyExists`, `LimitExceeded` and
+//! `ResourceInUse` with their actions. Other invalid requests get `ValidationError` from its "Common Errors". AWS does not
+//! document the messages.
 
 mod describe;
 pub(crate) mod scaling;

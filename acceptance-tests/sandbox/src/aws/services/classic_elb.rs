@@ -1,6 +1,6 @@
-//! Classic Load Balancers, which the cloud controller manager creates by default. They forward nothing here. Their network interfaces keep
-//! subnets and security groups from being deleted, also for a while after their own deletion: the controller retries
-//! `DependencyViolation` for that reason (`pkg/providers/v1/aws.go` of kubernetes/cloud-provider-aws).
+//! Classic Load Balancers, which the cloud controller manager creates by default. They forward nothing here. Their network
+//! interfaces keep subnets and security groups from being deleted, also for a while after their own deletion: the controller
+//! retries `DependencyViolation` for that reason (`pkg/providers/v1/aws.go` of kubernetes/cloud-provider-aws).
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -35,8 +35,8 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
     Ok(response)
 }
 
-/// Validates a new load balancer, and returns its interfaces. The rules and the codes are from the Elastic Load Balancing API reference
-/// (version 2012-06-01), `CreateLoadBalancer`. moto has other codes, or accepts these requests.
+/// Validates a new load balancer, and returns its interfaces. The rules and the codes are from the Elastic Load Balancing API
+/// reference (version 2012-06-01), `CreateLoadBalancer`. moto has other codes, or accepts these requests.
 async fn check(cloud: &Cloud, request: &Request, account: &str) -> Result<Interfaces, AwsError> {
     let caller = caller(request, account);
     let name = request.parameters.get("LoadBalancerName").unwrap_or_default();

@@ -1,7 +1,7 @@
 //! Cost Explorer: cost allocation tags, which moto lacks.
 //!
-//! AWS only knows the keys that resources of the account have had (hashicorp/terraform-provider-aws#31442). That takes up to a day
-//! there, and no time here.
+//! AWS only knows the keys that resources of the account have had (hashicorp/terraform-provider-aws#31442). That takes up to a
+//! day there, and no time here.
 
 use serde_json::{Value as Json, json};
 

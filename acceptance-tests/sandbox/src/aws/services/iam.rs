@@ -1,5 +1,5 @@
-//! IAM: roles become usable after a delay, and can only be deleted without policies. OIDC providers need a valid URL. EC2 learns of
-//! instance profiles after a delay.
+//! IAM: roles become usable after a delay, and can only be deleted without policies. OIDC providers need a valid URL. EC2 learns
+//! of instance profiles after a delay.
 
 use std::time::Instant;
 

@@ -21,8 +21,9 @@ use crate::aws::wire::xml::Element;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Object {
     /// `vpc`, `subnet`, `internet-gateway`, `route-table`, `security-group`, `instance`, `volume`, `network-interface`,
-    /// `nat-gateway`, `elastic-ip`, `vpc-endpoint`, `snapshot`, `image`, `load-balancer`, `listener`, `target-group`, `record`, `hosted-zone`,
-    /// `auto-scaling-group`, `launch-template`, `health-check`, `bucket`, `role`, `instance-profile`, `oidc-provider`, `classic-load-balancer`, `budget`.
+    /// `nat-gateway`, `elastic-ip`, `vpc-endpoint`, `snapshot`, `image`, `load-balancer`, `listener`, `target-group`, `record`,
+    /// `hosted-zone`, `auto-scaling-group`, `launch-template`, `health-check`, `bucket`, `role`, `instance-profile`,
+    /// `oidc-provider`, `classic-load-balancer`, `budget`.
     pub kind: String,
     /// ID in the cloud: `vpc-…`, an ARN or the name of a bucket.
     pub id: String,

@@ -1,7 +1,7 @@
 //! IAM policies: rejects requests that a policy does not allow.
 //!
-//! A request can need several permissions. They are in AWS' service authorization reference, and for load balancers in "Elastic Load
-//! Balancing API permissions" of the Elastic Load Balancing user guide.
+//! A request can need several permissions. They are in AWS' service authorization reference, and for load balancers in "Elastic
+//! Load Balancing API permissions" of the Elastic Load Balancing user guide.
 
 use http::StatusCode;
 use serde_json::Value as Json;
@@ -171,8 +171,8 @@ fn s3(request: &Request, account: &str) -> Vec<Permission> {
                 all.push(Permission::new("s3:PutBucketOwnershipControls"));
             }
         }
-        // S3 encrypts and decrypts as the user (S3 user guide, "Using server-side encryption with AWS KMS keys"). It decrypts the parts of an
-        // upload to combine them. All objects that the provider reads are encrypted with a KMS key.
+        // S3 encrypts and decrypts as the user (S3 user guide, "Using server-side encryption with AWS KMS keys"). It decrypts the
+        // parts of an upload to combine them. All objects that the provider reads are encrypted with a KMS key.
         "PutObject" | "CreateMultipartUpload" if request.headers.contains_key("x-amz-server-side-encryption-aws-kms-key-id") => {
             all.push(Permission::new("kms:GenerateDataKey"));
             if action == "CreateMultipartUpload" {
@@ -191,7 +191,8 @@ fn allows(policy: &Json, permission: &Permission) -> bool {
     !allowing_statements(policy, permission).is_empty()
 }
 
-/// Returns the statements that allow a permission. A policy can have `Allow` statements with actions, resources and `StringEquals`.
+/// Returns the statements that allow a permission. A policy can have `Allow` statements with actions, resources and
+/// `StringEquals`.
 fn allowing_statements<'p>(policy: &'p Json, permission: &Permission) -> Vec<&'p Json> {
     let texts = |value: &Json| -> Vec<String> {
         match value {

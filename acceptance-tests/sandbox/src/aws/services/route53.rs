@@ -295,8 +295,8 @@ async fn check_record(cloud: &Cloud, request: &Request, account: &str, action: &
     Ok(())
 }
 
-/// Validates an alias of a load balancer. Its DNS name is an address here. Route 53 does not know the name until the load balancer is
-/// active, and some time longer (boto/boto#2519).
+/// Validates an alias of a load balancer. Its DNS name is an address here. Route 53 does not know the name until the load
+/// balancer is active, and some time longer (boto/boto#2519).
 fn check_alias(cloud: &Cloud, alias: &Element, kind: &str) -> Result<(), AwsError> {
     let name = absolute(alias.text_of("DNSName"));
     let zone = alias.text_of("HostedZoneId");

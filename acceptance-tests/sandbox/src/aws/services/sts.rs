@@ -1,8 +1,9 @@
 //! `AssumeRoleWithWebIdentity`, with which pods exchange their service-account token for credentials.
 //!
-//! Like AWS, it reads the keys of the issuer, verifies the signature, and compares audience and subject with IAM's OIDC provider and the
-//! role's trust policy (IAM user guide, "Create an OpenID Connect identity provider in IAM", and the errors in the STS API reference). The
-//! messages are those in reports of users (aws-actions/configure-aws-credentials#306, #318, and "InvalidIdentityToken" on AWS re:Post).
+//! Like AWS, it reads the keys of the issuer, verifies the signature, and compares audience and subject with IAM's OIDC provider
+//! and the role's trust policy (IAM user guide, "Create an OpenID Connect identity provider in IAM", and the errors in the STS
+//! API reference). The messages are those in reports of users (aws-actions/configure-aws-credentials#306, #318, and
+//! "InvalidIdentityToken" on AWS re:Post).
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -40,8 +40,8 @@ pub(super) fn uploaded(body: &Bytes) -> Result<Bytes, Status> {
     Ok(Data { metadata: None, bytes }.encode_to_vec().into())
 }
 
-/// Stores an uploaded snapshot. Like Talos, it checks neither the snapshot nor whether etcd has data: the bootstrap does. An upload to a node
-/// with etcd data is a violation, because nobody would use it.
+/// Stores an uploaded snapshot. Like Talos, it checks neither the snapshot nor whether etcd has data: the bootstrap does. An
+/// upload to a node with etcd data is a violation, because nobody would use it.
 pub(super) fn recover(call: &Call) -> Result<Reply, Status> {
     let data: Data = call.decode()?;
     call.runtime.state.update(|state| {

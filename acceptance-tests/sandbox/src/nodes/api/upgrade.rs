@@ -59,8 +59,9 @@ fn check_etcd(state: &State, id: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The sequence `upgrade` (`v1alpha1_sequencer.go`): drains the node, stops all services, runs the installer and reboots. If the installer
-/// fails, machined treats that as fatal and reboots into the installed version (`handle` in `internal/app/machined/main.go`).
+/// The sequence `upgrade` (`v1alpha1_sequencer.go`): drains the node, stops all services, runs the installer and reboots. If the
+/// installer fails, machined treats that as fatal and reboots into the installed version (`handle` in
+/// `internal/app/machined/main.go`).
 async fn run_sequence(runtime: &Arc<Runtime>, id: &str, boot: u64, installer: &Installer) {
     let started = runtime.state.update(|state| {
         // While another sequence runs, the request has no effect.
@@ -119,8 +120,8 @@ pub(super) async fn pull(call: &Call) -> Result<Reply, Status> {
     Ok(Reply::all(&messages, None))
 }
 
-/// `Upgrade` in `internal/app/lifecycle/lifecycle.go` of Talos v1.13. The installer continues if the client disconnects, and only one runs
-/// at a time.
+/// `Upgrade` in `internal/app/lifecycle/lifecycle.go` of Talos v1.13. The installer continues if the client disconnects, and only
+/// one runs at a time.
 pub(super) fn install(call: &Call) -> Result<Reply, Status> {
     let request: wire::LifecycleServiceUpgradeRequest = call.decode()?;
     let image = request.source.unwrap_or_default().image_name;

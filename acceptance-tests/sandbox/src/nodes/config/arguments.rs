@@ -7,7 +7,8 @@ use serde_json::Value;
 use super::MachineConfig;
 use crate::nodes::versions;
 
-/// Flags that all components have. This list and those below are parts of `--help` of Kubernetes v1.35. Add a flag when a test needs it.
+/// Flags that all components have. This list and those below are parts of `--help` of Kubernetes v1.35. Add a flag when a test
+/// needs it.
 const COMMON: &[&str] = &[
     "authorization-always-allow-paths",
     "bind-address",
@@ -42,7 +43,8 @@ const CONTROLLER_MANAGER: &[&str] =
     &["cluster-signing-duration", "node-cidr-mask-size", "node-monitor-grace-period", "terminated-pod-gc-threshold"];
 const SCHEDULER: &[&str] = &["kube-api-burst", "kube-api-qps"];
 
-/// Arguments that Talos sets, and that settings can change. This list and the next are parts of `control_plane_final.go` of Talos v1.14.
+/// Arguments that Talos sets, and that settings can change. This list and the next are parts of `control_plane_final.go` of Talos
+/// v1.14.
 const DEFAULTS: &[(&str, &str)] = &[("profiling", "false"), ("tls-min-version", "VersionTLS13")];
 /// Arguments of the API server that settings cannot change.
 const RESERVED: &[&str] = &["etcd-servers", "tls-min-version"];
@@ -51,7 +53,8 @@ const RESERVED: &[&str] = &["etcd-servers", "tls-min-version"];
 const FEATURE_GATES: &[&str] =
     &["AllAlpha", "AllBeta", "GracefulNodeShutdown", "InPlacePodVerticalScaling", "UserNamespacesSupport"];
 
-/// Flags and feature gates that were removed, with the last minor version that has them (Kubernetes' changelogs of v1.33 to v1.36).
+/// Flags and feature gates that were removed, with the last minor version that has them (Kubernetes' changelogs of v1.33 to
+/// v1.36).
 const REMOVED_FLAGS: &[(&str, &str, u32)] = &[("kube-apiserver", "cloud-config", 32)];
 const REMOVED_FEATURE_GATES: &[(&str, u32)] = &[("AppArmor", 32), ("SizeMemoryBackedVolumes", 34), ("HonorPVReclaimPolicy", 35)];
 

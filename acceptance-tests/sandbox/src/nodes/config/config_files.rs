@@ -1,4 +1,5 @@
-//! Config files that Talos writes for the API server and the scheduler. They are not part of the resources that describe the pods.
+//! Config files that Talos writes for the API server and the scheduler. They are not part of the resources that describe the
+//! pods.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -18,8 +19,8 @@ const FIELDS: [&str; 3] = ["admissionControl", "auditPolicy", "authorizationConf
 const AUDIT_LEVELS: [&str; 4] = ["None", "Metadata", "Request", "RequestResponse"];
 
 impl MachineConfig {
-    /// Returns a number that changes with the files. It also changes with any setting of the scheduler, which therefore restarts the API server
-    /// (`RenderConfigsStaticPodController` in `internal/app/machined/pkg/controllers/k8s` of Talos).
+    /// Returns a number that changes with the files. It also changes with any setting of the scheduler, which therefore restarts
+    /// the API server (`RenderConfigsStaticPodController` in `internal/app/machined/pkg/controllers/k8s` of Talos).
     pub(crate) fn config_files_version(&self) -> u64 {
         let documents = DOCUMENTS.into_iter().flat_map(|kind| self.documents_of(kind)).cloned().map(Value::Object);
         let fields = FIELDS.into_iter().filter_map(|field| self.at(&["cluster", "apiServer", field])).cloned();

@@ -1,5 +1,5 @@
-//! The Kubernetes objects that Talos creates: its own, and the inline manifests of the config (`manifest.go` and `extra_manifest.go` in
-//! `internal/app/machined/pkg/controllers/k8s`).
+//! The Kubernetes objects that Talos creates: its own, and the inline manifests of the config (`manifest.go` and
+//! `extra_manifest.go` in `internal/app/machined/pkg/controllers/k8s`).
 
 use serde_json::{Value, json};
 

@@ -38,8 +38,8 @@ pub(super) async fn run(runtime: &Runtime, id: &str) {
     }
 }
 
-/// Without a provider ID, the controller finds an instance only by its ID or its full private DNS name (`getInstanceByNodeName` in
-/// `pkg/providers/v1/aws.go` of kubernetes/cloud-provider-aws).
+/// Without a provider ID, the controller finds an instance only by its ID or its full private DNS name (`getInstanceByNodeName`
+/// in `pkg/providers/v1/aws.go` of kubernetes/cloud-provider-aws).
 fn is_instance_of(node: &Node, object: &CloudNode) -> bool {
     match &object.provider_id {
         Some(id) => *id == provider_id(node),

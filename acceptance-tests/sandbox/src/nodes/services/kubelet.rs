@@ -76,7 +76,8 @@ async fn restart_on_changes(runtime: &Runtime, id: &str, boot: u64, mut current:
     }
 }
 
-/// Records a violation if the node's Talos does not support the kubelet, or does not have its credential providers, without which it exits.
+/// Records a violation if the node's Talos does not support the kubelet, or does not have its credential providers, without which
+/// it exits.
 fn check_talos(runtime: &Runtime, id: &str) {
     runtime.state.update(|state| {
         let Some(node) = state.nodes.get(id) else { return };
@@ -91,8 +92,8 @@ fn check_talos(runtime: &Runtime, id: &str) {
     });
 }
 
-/// Waits until no API server is older than the kubelet, by minor version. Kubernetes does not support that (its version skew policy), so it is a
-/// violation.
+/// Waits until no API server is older than the kubelet, by minor version. Kubernetes does not support that (its version skew
+/// policy), so it is a violation.
 async fn wait_for_api_servers(runtime: &Runtime, id: &str, boot: u64) {
     let state = &runtime.state;
     let older_api_server = |state: &State| {
@@ -156,8 +157,8 @@ async fn stop_deleted_pods(runtime: &Runtime, id: &str) {
     }
 }
 
-/// Pulls the kubelet's image. If the image does not exist, the service fails until a client starts it again or the config changes (`Pull` in
-/// `internal/pkg/containers/image` of Talos v1.13.9).
+/// Pulls the kubelet's image. If the image does not exist, the service fails until a client starts it again or the config changes
+/// (`Pull` in `internal/pkg/containers/image` of Talos v1.13.9).
 async fn pull_image(runtime: &Runtime, id: &str, boot: u64) {
     let state = &runtime.state;
     let image =

@@ -50,7 +50,8 @@ pub(super) fn objects(
     Some(KubeCluster::restore(ledger.clone(), &snapshot.objects))
 }
 
-/// Marks the Node objects without a node as not ready after a while. Those of a restored etcd can be of nodes that no longer exist.
+/// Marks the Node objects without a node as not ready after a while. Those of a restored etcd can be of nodes that no longer
+/// exist.
 pub(super) fn mark_lost_nodes(runtime: &Arc<Runtime>, id: &str) {
     let (cluster_key, names) = {
         let state = runtime.state.read();

@@ -9,8 +9,8 @@ use crate::nodes::registry;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Node, State};
 
-/// How long a container runs before its first exit, and how long a crashed one waits after the reason is gone. Longer than clients wait
-/// between two checks, so that they see it.
+/// How long a container runs before its first exit, and how long a crashed one waits after the reason is gone. Longer than
+/// clients wait between two checks, so that they see it.
 const NOTICEABLE: Duration = Duration::from_secs(3);
 
 /// Runs the static pods of a control-plane node.

@@ -113,8 +113,9 @@ impl Outputs {
         }
     }
 
-    /// The extensions in the image, with one that names the schematic (`internal/app/machined/pkg/controllers/runtime/extension_status.go` of
-    /// Talos, `EnhanceFromSchematic` in `internal/profile/profile.go` of the Image Factory).
+    /// The extensions in the image, with one that names the schematic
+    /// (`internal/app/machined/pkg/controllers/runtime/extension_status.go` of Talos, `EnhanceFromSchematic` in
+    /// `internal/profile/profile.go` of the Image Factory).
     fn extensions(&mut self, node: &Node) {
         let Some(schematic) = &node.system.schematic else { return };
         let names = node.system.extensions.iter().map(|name| (name.as_str(), "v1.0.0"));

@@ -74,8 +74,8 @@ impl EtcdCluster {
         self.voters().filter(|member| running.contains(&member.id)).count() > voters / 2
     }
 
-    /// Compares the quorum with that after the last change. If it is lost now, returns the numbers of running voters and of all. The
-    /// downtime of a single voter cannot be avoided, so it does not count.
+    /// Compares the quorum with that after the last change. If it is lost now, returns the numbers of running voters and of all.
+    /// The downtime of a single voter cannot be avoided, so it does not count.
     pub(crate) fn check_quorum(&mut self, running: &BTreeSet<u64>) -> Option<(usize, usize)> {
         let has_quorum = self.has_quorum(running);
         let is_lost = std::mem::replace(&mut self.had_quorum, has_quorum) && !has_quorum;
@@ -146,7 +146,8 @@ impl EtcdCluster {
         Ok(())
     }
 
-    /// Returns the members as etcd lists them: sorted by the text of their peer URLs (`RaftCluster.Members` in `server/etcdserver/api/membership`).
+    /// Returns the members as etcd lists them: sorted by the text of their peer URLs (`RaftCluster.Members` in
+    /// `server/etcdserver/api/membership`).
     pub(crate) fn list(&self) -> Vec<&Member> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_cached_key(|member| member.peer_url());

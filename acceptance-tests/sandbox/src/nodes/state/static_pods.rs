@@ -67,8 +67,8 @@ impl Node {
         }
     }
 
-    /// Starts the containers again that have exited. If the API server crashes and there is no other one, the controller manager and the
-    /// scheduler crash too. They keep their number of restarts when the API is back.
+    /// Starts the containers again that have exited. If the API server crashes and there is no other one, the controller manager
+    /// and the scheduler crash too. They keep their number of restarts when the API is back.
     pub(crate) fn restart_crashed_pods(&mut self, has_api: bool) {
         let lacks_api = !has_api && self.static_pods.get("kube-apiserver").is_some_and(|pod| pod.exited);
         for (component, pod) in &mut self.static_pods {

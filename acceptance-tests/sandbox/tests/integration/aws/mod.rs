@@ -1,4 +1,5 @@
-//! The sandbox's AWS follows the rules that moto does not: boto3 calls it from the Python functions in `cases/`, one for each rule.
+//! The sandbox's AWS follows the rules that moto does not: boto3 calls it from the Python functions in `cases/`, one for each
+//! rule.
 
 mod cases;
 mod scenarios;
@@ -65,8 +66,8 @@ fn delayed_config() -> SandboxConfig {
     config
 }
 
-/// Defines a test that runs the functions of a Python module, each in the sandbox that it needs. They are one test because the runner
-/// starts a process for each test, and a sandbox takes longer to start than most cases take.
+/// Defines a test that runs the functions of a Python module, each in the sandbox that it needs. They are one test because the
+/// runner starts a process for each test, and a sandbox takes longer to start than most cases take.
 macro_rules! cases {
     ($module:ident { $($sandbox:ident: $($name:ident)*;)* }) => {
         mod $module {

@@ -30,7 +30,8 @@ spec:
         - port: 8080
           protocol: TCP
 ---
-# Tailscale's control plane and relays, and tunnels to any port that the NAT of a peer chooses. The tailnet's policy restricts what is inside.
+# Tailscale's control plane and relays, and tunnels to any port that the NAT of a peer chooses. The tailnet's policy restricts
+# what is inside.
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# The metadata service answers with a hop limit of 1, which only reaches the host network. It has the credentials of the node's IAM role,
-# and the machine config with its secrets.
+# The metadata service answers with a hop limit of 1, which only reaches the host network. It has the credentials of the node's
+# IAM role, and the machine config with its secrets.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,5 +1,6 @@
-# The pod identity webhook fails open, so that its outage does not stop all pods. A pod that it misses would run without credentials until
-# someone deletes it. This policy refuses such pods if they have the label below, and their controller tries again.
+# The pod identity webhook fails open, so that its outage does not stop all pods. A pod that it misses would run without
+# credentials until someone deletes it. This policy refuses such pods if they have the label below, and their controller tries
+# again.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

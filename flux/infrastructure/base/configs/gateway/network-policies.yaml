@@ -1,5 +1,5 @@
-# Connections to a node port have the identity `world`, even if another node forwards them with its own source address: Cilium sends the
-# identity in the tunnel's header. Envoy listens on the listener's port plus 10000.
+# Connections to a node port have the identity `world`, even if another node forwards them with its own source address: Cilium
+# sends the identity in the tunnel's header. Envoy listens on the listener's port plus 10000.
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
 metadata:

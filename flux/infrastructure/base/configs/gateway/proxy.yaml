@@ -10,8 +10,8 @@ spec:
     name: public
     namespace: envoy-gateway-system
 ---
-# The controller creates the Deployment, Service and PodDisruptionBudget `envoy-public` from this. The node ports are fixed, so the class
-# can only have one Gateway.
+# The controller creates the Deployment, Service and PodDisruptionBudget `envoy-public` from this. The node ports are fixed, so
+# the class can only have one Gateway.
 apiVersion: gateway.envoyproxy.io/v1alpha1
 kind: EnvoyProxy
 metadata:

@@ -1,5 +1,5 @@
-# Adopts the Cilium that the cluster was bootstrapped with. The values must equal talos/cilium-values.yaml, so that nothing restarts. A
-# test compares them.
+# Adopts the Cilium that the cluster was bootstrapped with. The values must equal talos/cilium-values.yaml, so that nothing
+# restarts. A test compares them.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

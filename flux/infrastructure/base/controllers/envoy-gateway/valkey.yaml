@@ -1,4 +1,5 @@
-# The counters of the rate limit service. They expire with their window, so nothing is stored on disk. Two replicas would count separately.
+# The counters of the rate limit service. They expire with their window, so nothing is stored on disk. Two replicas would count
+# separately.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

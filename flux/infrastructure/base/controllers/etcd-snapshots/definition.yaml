@@ -1,5 +1,5 @@
-# Talos installs the same definition when its machine config allows pods to use the Talos API. It is here too, so that Flux can apply the
-# account before that.
+# Talos installs the same definition when its machine config allows pods to use the Talos API. It is here too, so that Flux can
+# apply the account before that.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

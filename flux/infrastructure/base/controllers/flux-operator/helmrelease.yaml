@@ -1,4 +1,5 @@
-# Adopts the release that scripts/flux-bootstrap.sh installs. The script reads `values` from this file: keep them last, and without variables.
+# Adopts the release that scripts/flux-bootstrap.sh installs. The script reads `values` from this file: keep them last, and
+# without variables.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,4 +1,5 @@
-# The quota refuses containers without requests and a memory limit. A maximum for CPU would also be a default limit, so there is none.
+# The quota refuses containers without requests and a memory limit. A maximum for CPU would also be a default limit, so there is
+# none.
 apiVersion: v1
 kind: LimitRange
 metadata:

@@ -1,4 +1,5 @@
-# Denies all traffic in `default`, `kube-public`, `kube-node-lease`, `cilium-secrets`, and every namespace that somebody creates later.
+# Denies all traffic in `default`, `kube-public`, `kube-node-lease`, `cilium-secrets`, and every namespace that somebody creates
+# later.
 apiVersion: cilium.io/v2
 kind: CiliumClusterwideNetworkPolicy
 metadata:

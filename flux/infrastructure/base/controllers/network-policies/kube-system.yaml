@@ -1,5 +1,5 @@
-# Keep all rules for CoreDNS in this one object: without DNS, Flux cannot download the fix (ADR 0032). Cilium and AWS' cloud controller
-# manager use the host network, to which policies do not apply.
+# Keep all rules for CoreDNS in this one object: without DNS, Flux cannot download the fix (ADR 0032). Cilium and AWS' cloud
+# controller manager use the host network, to which policies do not apply.
 apiVersion: cilium.io/v2
 kind: CiliumNetworkPolicy
 metadata:
@@ -31,7 +31,7 @@ specs:
         toPorts:
           - ports:
               - { port: "6443", protocol: TCP }
-      # CoreDNS forwards to Talos' host DNS at 169.254.116.108, which is `host` only if Cilium counts it among the node's addresses.
-      # Without `forwardKubeDNSToHost`, it forwards to the network's resolver.
+      # CoreDNS forwards to Talos' host DNS at 169.254.116.108, which is `host` only if Cilium counts it among the node's
+      # addresses. Without `forwardKubeDNSToHost`, it forwards to the network's resolver.
       - toEntities: [host, world]
         toPorts: *dns

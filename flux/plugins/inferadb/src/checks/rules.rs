@@ -13,7 +13,8 @@ pub(crate) struct Rule {
     /// The name of the rule in findings and waivers.
     pub(crate) id: &'static str,
     pub(crate) requirement: &'static str,
-    /// Whether clusters that work may break the rule: it is a matter of opinion, or the cluster may have what the repository lacks.
+    /// Whether clusters that work may break the rule: it is a matter of opinion, or the cluster may have what the repository
+    /// lacks.
     pub(crate) is_strict: bool,
     check: for<'c> fn(&Checker<'c>) -> Vec<Violation<'c>>,
 }

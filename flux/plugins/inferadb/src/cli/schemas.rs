@@ -8,9 +8,9 @@ use super::RenderArgs;
 
 /// Download the schemas and charts of the versions that the clusters pin.
 ///
-/// The other commands then find them offline. Downloads the schemas of Kubernetes and Flux, the charts of Helm releases with their
-/// CustomResourceDefinitions, and the files in `schemas.crds` of `.flux-inferadb.yaml`. Run it again after you change a version:
-/// it only downloads what is missing. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
+/// The other commands then find them offline. Downloads the schemas of Kubernetes and Flux, the charts of Helm releases with
+/// their CustomResourceDefinitions, and the files in `schemas.crds` of `.flux-inferadb.yaml`. Run it again after you change a
+/// version: it only downloads what is missing. It uses HTTPS_PROXY, NO_PROXY, SSL_CERT_FILE and SSL_CERT_DIR.
 ///
 /// Exit codes: 0 for success, 2 if the command fails, 3 if a server cannot be reached.
 #[derive(Args, Debug)]
@@ -24,8 +24,8 @@ pub(crate) struct SchemasArgs {
     /// Clusters to download the schemas for [default: all]
     #[arg(value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
-    /// Folder to write to. Other commands read it if $INFERADB_SCHEMA_DIR names it [default: $INFERADB_SCHEMA_DIR, or `schemas` in
-    /// the cache]
+    /// Folder to write to. Other commands read it if $INFERADB_SCHEMA_DIR names it
+    /// [default: $INFERADB_SCHEMA_DIR, or `schemas` in the cache]
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
     /// Replace the start of URLs; can be repeated. $FLUX_INFERADB_MIRRORS adds more, separated by commas

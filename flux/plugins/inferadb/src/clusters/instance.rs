@@ -30,8 +30,8 @@ impl FluxInstance {
         (object.is_helm_release() && is_chart).then(|| FluxInstance::new(object, &spec["values"]["instance"]))
     }
 
-    /// Reads the values of the chart `flux-instance`, in a HelmRelease or in a file or ConfigMap that one refers to. Also returns the
-    /// path of `instance`.
+    /// Reads the values of the chart `flux-instance`, in a HelmRelease or in a file or ConfigMap that one refers to. Also returns
+    /// the path of `instance`.
     pub(super) fn from_chart(document: &Object) -> Option<(Self, &'static [&'static str])> {
         let (instance, path): (&Value, &[&str]) = match document.kind() {
             "HelmRelease" => (&document.0["spec"]["values"]["instance"], &["spec", "values", "instance"]),

@@ -6,9 +6,9 @@ use super::references::References;
 use super::{UnbuiltCluster, bootstrap, is_within, overlaps};
 use crate::tree::{Tree, parent_of};
 
-/// Returns the clusters that are not among the `known` ones: folders that `flux bootstrap` writes to, and folders `…/clusters/NAME`
-/// beside Flux manifests. If there are no clusters at all, tries folders with Flux Kustomizations, then any `…/clusters/NAME`, then
-/// folders called `cluster`.
+/// Returns the clusters that are not among the `known` ones: folders that `flux bootstrap` writes to, and folders
+/// `…/clusters/NAME` beside Flux manifests. If there are no clusters at all, tries folders with Flux Kustomizations, then any
+/// `…/clusters/NAME`, then folders called `cluster`.
 pub(super) fn find(tree: &Tree, known: &[UnbuiltCluster]) -> Vec<UnbuiltCluster> {
     let files = manifest_files(tree);
     let has_content = |folder: &str| files.iter().any(|file| is_within(file, folder) && !bootstrap::is_controllers(file));
@@ -48,7 +48,8 @@ pub(super) fn find(tree: &Tree, known: &[UnbuiltCluster]) -> Vec<UnbuiltCluster>
     folders.into_iter().map(|folder| references.cluster_in(tree, folder)).collect()
 }
 
-/// Returns the clusters in a folder that the user has chosen, except for the `known` ones. It can also be the folder of a cluster.
+/// Returns the clusters in a folder that the user has chosen, except for the `known` ones. It can also be the folder of a
+/// cluster.
 pub(super) fn find_in(tree: &Tree, chosen: &str, known: &[UnbuiltCluster]) -> Vec<UnbuiltCluster> {
     let files: Vec<&str> = manifest_files(tree).into_iter().filter(|file| is_within(file, chosen)).collect();
     if files.is_empty() || known.iter().any(|cluster| cluster.folder == chosen) {

@@ -1,4 +1,5 @@
-//! ConfigMaps and Secrets in `substituteFrom` that a Kustomization applies itself. They were created by hand when the cluster was.
+//! ConfigMaps and Secrets in `substituteFrom` that a Kustomization applies itself. They were created by hand when the cluster
+//! was.
 
 use std::sync::Arc;
 

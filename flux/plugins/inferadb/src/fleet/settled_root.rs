@@ -26,7 +26,8 @@ pub(super) struct SettledRoot {
     pub(super) kustomization: Object,
     /// Its source, if the repository defines it.
     pub(super) source: Option<Object>,
-    /// The ConfigMaps and Secrets in its `substituteFrom` that it applies itself. It needs them first, so they were created by hand.
+    /// The ConfigMaps and Secrets in its `substituteFrom` that it applies itself. It needs them first, so they were created by
+    /// hand.
     pub(super) config: Vec<OwnConfig>,
     pub(super) flux: FluxVersion,
 }

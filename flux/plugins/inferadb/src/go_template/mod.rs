@@ -1,7 +1,7 @@
 //! A subset of Go's `text/template` with the functions of slim-sprig, for the templates in ResourceSets.
 //!
-//! `parse` turns a text into nodes, and `evaluate` executes them with `functions`. What Go evaluates but this module does not is an
-//! error of its own, so that a result is never a guess. A test compares results with Go's own library.
+//! `parse` turns a text into nodes, and `evaluate` executes them with `functions`. What Go evaluates but this module does not is
+//! an error of its own, so that a result is never a guess. A test compares results with Go's own library.
 
 mod evaluate;
 mod functions;

@@ -1,5 +1,5 @@
-//! Compares templates with Go's own library, which `flux-oracle` runs. What this module supports must give the same text, or fail in
-//! both.
+//! Compares templates with Go's own library, which `flux-oracle` runs. What this module supports must give the same text, or fail
+//! in both.
 #![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
 
 use serde_json::{Value as Json, json};

@@ -1,7 +1,7 @@
 //! Finds the network access that a change opens or closes, with the semantics of Cilium 1.20.
 //!
-//! `inventory` reads policies and workloads, `endpoints` lists what can connect, `access` evaluates the pairs that can change, and
-//! `summary` names them. The test `network_equality` compares the results with Cilium's own code.
+//! `inventory` reads policies and workloads, `endpoints` lists what can connect, `access` evaluates the pairs that can change,
+//! and `summary` names them. The test `network_equality` compares the results with Cilium's own code.
 
 mod access;
 mod cilium;

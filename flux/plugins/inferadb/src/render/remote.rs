@@ -20,8 +20,8 @@ impl RemoteReference {
     }
 }
 
-/// Returns the path of a stand-in, relative to the `kustomization.yaml`. It keeps the name of the file, which generators use as the
-/// key.
+/// Returns the path of a stand-in, relative to the `kustomization.yaml`. It keeps the name of the file, which generators use as
+/// the key.
 fn stand_in(position: usize, reference: &str) -> String {
     let path = reference.split('?').next().unwrap_or_default().trim_end_matches('/');
     format!("remote-{position}/{}", path.rsplit('/').next().unwrap_or_default())

@@ -116,7 +116,8 @@ async fn policy(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Policy>>
     })
 }
 
-/// Returns the statements of a policy. `Statement` is a list or a single object (IAM user guide, "IAM JSON policy elements: Statement").
+/// Returns the statements of a policy. `Statement` is a list or a single object (IAM user guide, "IAM JSON policy elements:
+/// Statement").
 fn statements(policy: &Policy) -> &[Value] {
     match policy.get("Statement") {
         Some(Value::Array(all)) => all,

@@ -6,8 +6,8 @@
 //! - `talos_api_allowed_cidrs`: port 50000, because upgrades and resets must address a specific node
 //! - the region's ingress load balancer: its two node ports
 //!
-//! Allowed to reach the API load balancer: the CIDR blocks for each API, and the nodes. If it has a public address, nodes connect from their own
-//! public addresses or those of NAT gateways ([`nodes_to_api`]).
+//! Allowed to reach the API load balancer: the CIDR blocks for each API, and the nodes. If it has a public address, nodes connect
+//! from their own public addresses or those of NAT gateways ([`nodes_to_api`]).
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -48,8 +48,8 @@ pub(crate) fn node_rules(spec: &ClusterSpec, nodes: &str, api: &str) -> BTreeSet
     rules
 }
 
-/// Updates the rules of the API load balancer. Adds missing rules for nodes before it revokes CIDR blocks of the user, so that nodes
-/// stay connected.
+/// Updates the rules of the API load balancer. Adds missing rules for nodes before it revokes CIDR blocks of the user, so that
+/// nodes stay connected.
 pub(crate) async fn sync_api_rules(
     aws: &Aws,
     anchor: &AnchorResource,

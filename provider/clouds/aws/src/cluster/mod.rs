@@ -107,7 +107,8 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
     Ok(state)
 }
 
-/// Finds or creates the nodes' security group, and tags it with the ownership ID. Its name is unique in the VPC, so there is only one.
+/// Finds or creates the nodes' security group, and tags it with the ownership ID. Its name is unique in the VPC, so there is only
+/// one.
 async fn ensure_anchor(
     aws: &Aws,
     spec: &ClusterSpec,

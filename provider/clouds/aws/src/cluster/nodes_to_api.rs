@@ -1,8 +1,8 @@
 //! Lets nodes reach the API load balancer from their public addresses.
 //!
-//! Its name resolves to public addresses, also for the nodes. A rule with a security group as source only matches private addresses
-//! (EC2 user guide, "Security group rules"), so each node needs a rule. They are in groups of their own, because a group can have 60
-//! rules (VPC user guide, "Amazon VPC quotas").
+//! Its name resolves to public addresses, also for the nodes. A rule with a security group as source only matches private
+//! addresses (EC2 user guide, "Security group rules"), so each node needs a rule. They are in groups of their own, because a
+//! group can have 60 rules (VPC user guide, "Amazon VPC quotas").
 
 use std::collections::BTreeSet;
 
@@ -89,8 +89,8 @@ pub(crate) async fn sync(
     }
 }
 
-/// Distributes new rules over the groups with room, and over new groups. `used` has the number of rules in each existing group. Returns
-/// the number of new rules for each group, or `None` if there is not enough room.
+/// Distributes new rules over the groups with room, and over new groups. `used` has the number of rules in each existing group.
+/// Returns the number of new rules for each group, or `None` if there is not enough room.
 fn distribute(used: &[usize], count: usize) -> Option<Vec<usize>> {
     let mut remaining = count;
     let mut additions = Vec::new();

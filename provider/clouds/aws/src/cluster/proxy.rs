@@ -1,7 +1,7 @@
 //! Addresses of the Talos API on machines without public addresses.
 //!
-//! If the API load balancer has a public address, it leads to a control-plane node, which forwards calls to the others. Clients outside the
-//! network can then reach all nodes.
+//! If the API load balancer has a public address, it leads to a control-plane node, which forwards calls to the others. Clients
+//! outside the network can then reach all nodes.
 
 use clouds::{Machine, Result, Scope, Topology};
 

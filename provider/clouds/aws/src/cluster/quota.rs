@@ -1,5 +1,5 @@
-//! The quotas on the virtual CPUs of instances (EC2 user guide, "On-Demand Instance quotas" and "Spot Instance quotas"), and on the
-//! rules of a security group (VPC user guide, "Amazon VPC quotas").
+//! The quotas on the virtual CPUs of instances (EC2 user guide, "On-Demand Instance quotas" and "Spot Instance quotas"), and on
+//! the rules of a security group (VPC user guide, "Amazon VPC quotas").
 
 use aws_sdk_ec2::types::{Filter, Instance, InstanceLifecycleType};
 use clouds::{Pricing, Result, VcpuQuota};
@@ -65,7 +65,8 @@ async fn value(aws: &Aws, service: &str, code: &str, name: &str) -> Result<Optio
     Ok(Some(limit as u32))
 }
 
-/// Counts the virtual CPUs of all instances in the account with this lifecycle, whoever has created them. On-Demand Instances have none.
+/// Counts the virtual CPUs of all instances in the account with this lifecycle, whoever has created them. On-Demand Instances
+/// have none.
 async fn used(aws: &Aws, lifecycle: Option<InstanceLifecycleType>) -> Result<u32> {
     let client = &aws.clients().ec2;
     let filter = Filter::builder().name("instance-state-name").values("pending").values("running").build();

@@ -148,7 +148,8 @@ impl<'a> Request<'a> {
             tags::ec2_specification(ResourceType::NetworkInterface, tags),
         ];
         let profile = spec.instance_profile.as_ref().map(|name| IamInstanceProfileSpecification::builder().name(name).build());
-        // The node is then named after its instance ID. Talos omits the domain, without which the cloud controller manager finds no other name.
+        // The node is then named after its instance ID. Talos omits the domain, without which the cloud controller manager finds
+        // no other name.
         let hostname = profile.as_ref().map(|_| {
             let options = PrivateDnsNameOptionsRequest::builder().hostname_type(HostnameType::ResourceName);
             options.enable_resource_name_dns_a_record(true).build()

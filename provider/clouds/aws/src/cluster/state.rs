@@ -96,7 +96,8 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
     })
 }
 
-/// Returns whether all nodes can reach the API load balancer. An instance gets another public address when it is stopped and started.
+/// Returns whether all nodes can reach the API load balancer. An instance gets another public address when it is stopped and
+/// started.
 fn reaches_api(machines: &[Machine], api: &SecurityGroup, node_groups: &[SecurityGroup]) -> bool {
     let running = machines.iter().filter(|machine| machine.status == MachineStatus::Running);
     let addresses: Vec<Ipv4Addr> = running.filter_map(|machine| machine.public_ip).collect();

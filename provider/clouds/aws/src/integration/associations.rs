@@ -25,7 +25,8 @@ fn desired_name<'s>(state: Option<&'s IntegrationState>, machine: &Machine) -> O
     state.map(|state| state.profile(machine.role).name.as_str())
 }
 
-/// Returns the machines that have another profile than `state` says. EC2 can change the profile of a stopped instance only if it has none.
+/// Returns the machines that have another profile than `state` says. EC2 can change the profile of a stopped instance only if it
+/// has none.
 pub(super) fn outdated(all: &[Instance], anchor: &AnchorResource, state: Option<&IntegrationState>) -> Vec<Machine> {
     let mut machines = instances::of_cluster_in(all, &anchor.id, &anchor.scope, &anchor.name).machines;
     machines.retain(|machine| {

@@ -1,5 +1,6 @@
-//! The tags by which controllers find the instances and subnets of a cluster (`tags.go` and `findELBSubnets` in `pkg/providers/v1` of
-//! kubernetes/cloud-provider-aws). Of the security groups, only the anchor has the cluster's tag: a node must have exactly one such group.
+//! The tags by which controllers find the instances and subnets of a cluster (`tags.go` and `findELBSubnets` in
+//! `pkg/providers/v1` of kubernetes/cloud-provider-aws). Of the security groups, only the anchor has the cluster's tag: a node
+//! must have exactly one such group.
 
 use aws_sdk_ec2::types::Instance;
 use clouds::{AnchorResource, Machine, MachineStatus, RegionState, Result, Topology};

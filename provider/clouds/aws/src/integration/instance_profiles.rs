@@ -19,8 +19,8 @@ const POLICY: &str = "kubernetes";
 const PAGE: i32 = 1000;
 
 /// Returns what nodes may do. All can pull images from ECR. Control-plane nodes can also make the calls in `pkg/providers/v1` of
-/// kubernetes/cloud-provider-aws (v1.36.1 and its branch for v1.37), except those for routes and Fargate, and those that Elastic Load Balancing makes for them. They can
-/// change only objects with the cluster's tag.
+/// kubernetes/cloud-provider-aws (v1.36.1 and its branch for v1.37), except those for routes and Fargate, and those that Elastic
+/// Load Balancing makes for them. They can change only objects with the cluster's tag.
 fn policy(role: MachineRole, partition: &str, cluster_tag: &str) -> String {
     let policy = match role {
         MachineRole::ControlPlane => include_str!("control-plane-policy.json"),

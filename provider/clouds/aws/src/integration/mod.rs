@@ -6,7 +6,8 @@
 //! | `discovery` | the tags by which controllers find instances, subnets and the security group |
 //! | `service_load_balancers`, `volumes` | objects that controllers create |
 //!
-//! The anchor of the cluster has the name of an instance profile in a tag before it exists, so that a deletion finds it after an interruption.
+//! The anchor of the cluster has the name of an instance profile in a tag before it exists, so that a deletion finds it after an
+//! interruption.
 
 mod associations;
 mod discovery;
@@ -94,7 +95,8 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource
     tag_anchor(aws, anchor, replaced.iter().map(profile_tag).collect()).await
 }
 
-/// Fails if another cluster has the same ID, which is possible because its parts can contain hyphens. A destroy would delete the other's objects.
+/// Fails if another cluster has the same ID, which is possible because its parts can contain hyphens. A destroy would delete the
+/// other's objects.
 async fn check_unique_id(aws: &Aws, anchor: &AnchorResource, cluster_id: &str) -> Result<()> {
     let clusters = anchors::clusters(aws, CACHED).await?;
     let mut others = clusters.iter().filter(|other| (&other.scope, &other.name) != (&anchor.scope, &anchor.name));
@@ -141,8 +143,8 @@ async fn delete_own_objects(aws: &Aws, anchor: &AnchorResource, state: &Integrat
     tokio::try_join!(profiles, discovery::untag(aws, anchor, &state.cluster_tag)).map(drop)
 }
 
-/// Deletes the integration and what controllers have created, as far as possible. Returns `true` once all of it is gone. Call it after the
-/// machines are terminated, or the controllers create their objects again.
+/// Deletes the integration and what controllers have created, as far as possible. Returns `true` once all of it is gone. Call it
+/// after the machines are terminated, or the controllers create their objects again.
 pub(crate) async fn delete(aws: &Aws, anchor: &AnchorResource, policy: VolumePolicy) -> Result<bool> {
     let Some(state) = recorded(anchor) else { return Ok(true) };
     let volumes = async {

@@ -1,5 +1,5 @@
-//! Load balancers that the cloud controller manager has created for Services, with their target groups and security groups. They would keep
-//! the network from being deleted.
+//! Load balancers that the cloud controller manager has created for Services, with their target groups and security groups. They
+//! would keep the network from being deleted.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,8 @@ use crate::{load_balancer, security_group, tags};
 /// Maximum number of objects in `DescribeTags` of Elastic Load Balancing.
 const TAG_BATCH: usize = 20;
 
-/// Returns whether a controller of the cluster has created an object. Those of the provider have the cluster's tag if it is one of the user's.
+/// Returns whether a controller of the cluster has created an object. Those of the provider have the cluster's tag if it is one
+/// of the user's.
 fn is_of_controller<'t>(tags: impl Iterator<Item = (Option<&'t str>, Option<&'t str>)>, cluster_tag: &str) -> bool {
     let tags: BTreeMap<_, _> = tags.collect();
     tags.get(&Some(cluster_tag)) == Some(&Some(tags::OWNED)) && !tags.contains_key(&Some(tags::ENVIRONMENT))
@@ -77,8 +78,8 @@ async fn delete_network(aws: &Aws, vpc: &str, cluster_tag: &str) -> Result<bool>
     Ok(deleted.into_iter().all(|is_gone| is_gone))
 }
 
-/// Selects the load balancers or target groups that a controller has created. Returns `None` if one of `arns` was deleted meanwhile, because
-/// AWS then rejects the whole request.
+/// Selects the load balancers or target groups that a controller has created. Returns `None` if one of `arns` was deleted
+/// meanwhile, because AWS then rejects the whole request.
 async fn of_controller(aws: &Aws, arns: Vec<String>, cluster_tag: &str) -> Result<Option<Vec<String>>> {
     let client = &aws.clients().elb;
     let mut selected = Vec::new();

@@ -15,7 +15,8 @@ const CLAIM_TAGS: [&str; 2] = ["kubernetes.io/created-for/pvc/namespace", "kuber
 /// Maximum page size of `DescribeVolumes`.
 const PAGE: i32 = 500;
 
-/// Lists the volumes, sorted by claim. Leaves out the root disks of nodes, which get the cluster's tag if it is one of the user's.
+/// Lists the volumes, sorted by claim. Leaves out the root disks of nodes, which get the cluster's tag if it is one of the
+/// user's.
 pub(crate) async fn list(aws: &Aws, cluster_id: &str) -> Result<Vec<Volume>> {
     let client = &aws.clients().ec2;
     let filter = Filter::builder().name(format!("tag:{}{cluster_id}", tags::KUBERNETES_CLUSTER)).values(tags::OWNED).build();

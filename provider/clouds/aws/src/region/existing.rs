@@ -1,5 +1,5 @@
-//! Regions in an existing VPC. The security group of the ingress load balancer is the anchor, because its name is unique in the VPC.
-//! Nothing that existed before is changed.
+//! Regions in an existing VPC. The security group of the ingress load balancer is the anchor, because its name is unique in the
+//! VPC. Nothing that existed before is changed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +17,8 @@ use crate::inventory::FRESH;
 use crate::tags::{self, Tags};
 use crate::{anchors, naming, security_group};
 
-/// Number of free addresses that a load balancer needs in each subnet (Network Load Balancer user guide, "Update the Availability Zones").
+/// Number of free addresses that a load balancer needs in each subnet (Network Load Balancer user guide, "Update the Availability
+/// Zones").
 const FREE_ADDRESSES: i32 = 8;
 /// Separates the subnets in the anchor's tag. Eight of them have 199 of the 256 characters that a tag can have.
 const SEPARATOR: char = ' ';
@@ -163,7 +164,8 @@ fn free_by_zone(subnets: &[Ec2Subnet], ids: &[&str]) -> BTreeMap<String, usize> 
         .collect()
 }
 
-/// Returns summary and detail of the first problem of a subnet. `topology` says whether its machines and load balancers have public addresses.
+/// Returns summary and detail of the first problem of a subnet. `topology` says whether its machines and load balancers have
+/// public addresses.
 fn check_subnet(
     network: &ExistingNetwork,
     topology: Topology,

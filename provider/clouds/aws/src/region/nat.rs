@@ -110,8 +110,8 @@ pub(crate) async fn ensure(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource
             match newest {
                 // Reads do not show the new gateway yet.
                 None if !created.is_empty() => {}
-                // EC2 checks address, subnet and internet gateway after the response, and may not know them yet (EC2 API reference,
-                // `NatGateway$FailureCode`).
+                // EC2 checks address, subnet and internet gateway after the response, and may not know them yet (EC2 API
+                // reference, `NatGateway$FailureCode`).
                 Some(failed) if created.len() >= MAX_FAILURES => return Err(failure(failed, object)),
                 _ => created.push(create(aws, spec, anchor, subnet, &gateways, &object).await?),
             }

@@ -18,7 +18,8 @@ const DEFAULT_DESTINATION: &str = "0.0.0.0/0";
 
 /// Creates and attaches the internet gateway, or finds it. Returns its ID.
 ///
-/// `CreateInternetGateway` has no client token, but a VPC can have only one attached. [`delete_unused_gateways`] deletes the others.
+/// `CreateInternetGateway` has no client token, but a VPC can have only one attached. [`delete_unused_gateways`] deletes the
+/// others.
 pub(crate) async fn ensure_gateway(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource, parts: &Parts) -> Result<String> {
     let client = &aws.clients().ec2;
     let existing = parts.gateways.first();
@@ -170,7 +171,8 @@ fn association<'t>(table: &'t RouteTable, subnet: &str) -> Option<&'t str> {
     table.associations().iter().find(|association| association.subnet_id() == Some(subnet))?.route_table_association_id()
 }
 
-/// A subnet has one route table. If that is another one, disassociates it first, as kops does (`awstasks/routetableassociation.go`).
+/// A subnet has one route table. If that is another one, disassociates it first, as kops does
+/// (`awstasks/routetableassociation.go`).
 async fn associate_subnet(aws: &Aws, table: &str, subnet: &str) -> Result<()> {
     let client = &aws.clients().ec2;
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
@@ -244,7 +246,8 @@ pub(crate) async fn delete_unused_tables(aws: &Aws, parts: &Parts, table: &Route
     Ok(())
 }
 
-/// Deletes an internet gateway. Returns `false` while something still uses it, which EC2 also reports right after it was detached.
+/// Deletes an internet gateway. Returns `false` while something still uses it, which EC2 also reports right after it was
+/// detached.
 pub(crate) async fn delete_gateway(aws: &Aws, id: &str) -> Result<bool> {
     let client = &aws.clients().ec2;
     let deleted = aws

@@ -1,4 +1,5 @@
-//! The gateway endpoint for S3. Traffic to buckets in the same cloud region then does not pass the NAT gateways, which charge for it.
+//! The gateway endpoint for S3. Traffic to buckets in the same cloud region then does not pass the NAT gateways, which charge for
+//! it.
 
 use aws_sdk_ec2::types::{Filter, ResourceType, VpcEndpoint, VpcEndpointType};
 use clouds::{AnchorResource, Error, RegionSpec, Result};

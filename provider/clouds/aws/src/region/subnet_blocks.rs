@@ -22,8 +22,8 @@ pub(crate) fn assign(network: Ipv4Net, existing: &[(String, Ipv4Net)], zones: &[
     assign_from(&blocks(network), existing, zones, &[])
 }
 
-/// Assigns small blocks from the end of the network to zones without a subnet for public load balancers. `others` are the blocks of all other
-/// subnets.
+/// Assigns small blocks from the end of the network to zones without a subnet for public load balancers. `others` are the blocks
+/// of all other subnets.
 pub(crate) fn assign_public(
     network: Ipv4Net,
     existing: &[(String, Ipv4Net)],

@@ -1,4 +1,5 @@
-//! Connecting to AWS: proxies, profiles, credentials and interrupted downloads. Tests that depend on the environment run in a process of their own.
+//! Connecting to AWS: proxies, profiles, credentials and interrupted downloads. Tests that depend on the environment run in a
+//! process of their own.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
@@ -31,8 +32,8 @@ fn settings() -> AwsSettings {
 
 /// Reads the account with only these environment variables. Returns `account ID`, or the error.
 ///
-/// A test cannot change its own environment safely. So this runs `test`, which must be the caller, again in a child process. There, the
-/// first call of this function reads the account and exits.
+/// A test cannot change its own environment safely. So this runs `test`, which must be the caller, again in a child process.
+/// There, the first call of this function reads the account and exits.
 #[allow(clippy::exit, reason = "ends the child process")]
 fn read_account(test: &str, environment: &[(&str, &str)]) -> String {
     const CHILD: &str = "READ_ACCOUNT";

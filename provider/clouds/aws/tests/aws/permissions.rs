@@ -11,9 +11,9 @@ const ALWAYS_ALLOWED: &str = "sts:GetCallerIdentity";
 /// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
 const MAX_CHARACTERS: usize = 6144;
 
-/// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing a role to S3, the key of encrypted objects,
-/// and what `CreateLoadBalancer` needs (Elastic Load Balancing user guide, "Elastic Load Balancing API permissions", and
-/// automat-it/terraform-aws-eks-auxiliary#54).
+/// Permissions that calls need implicitly: deleting versions of objects, tags on creation, passing a role to S3, the key of
+/// encrypted objects, and what `CreateLoadBalancer` needs (Elastic Load Balancing user guide, "Elastic Load Balancing API
+/// permissions", and automat-it/terraform-aws-eks-auxiliary#54).
 const IMPLICIT: [&str; 10] = [
     "s3:DeleteObjectVersion",
     "s3:TagResource",

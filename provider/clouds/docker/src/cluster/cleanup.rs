@@ -12,8 +12,8 @@ use crate::inventory::{Container, FRESH, State, Volume};
 use crate::labels::{self, ADDRESS, MACHINE};
 use crate::{containers, naming, volumes};
 
-/// Deletes machines without shutting them down, and their volumes and tags. The ID of a machine without a container is the name of
-/// its volume.
+/// Deletes machines without shutting them down, and their volumes and tags. The ID of a machine without a container is the name
+/// of its volume.
 pub(crate) async fn terminate(docker: &Docker, ids: &[String]) -> Result<()> {
     let containers = docker.containers(FRESH).await?;
     let machine_of = |container: &Container| naming::without_replaced_suffix(&container.name).to_owned();
@@ -48,8 +48,8 @@ async fn delete_matching(docker: &Docker, which: impl Fn(&Volume) -> bool) -> Re
     Ok(())
 }
 
-/// Deletes what interrupted applies left behind: replaced containers, and volumes of deleted workers. Keeps the volumes of control-plane
-/// machines, which may have the only copy of etcd's data.
+/// Deletes what interrupted applies left behind: replaced containers, and volumes of deleted workers. Keeps the volumes of
+/// control-plane machines, which may have the only copy of etcd's data.
 pub(crate) async fn delete_leftovers(docker: &Docker, anchor: &AnchorResource) -> Result<()> {
     let containers = docker.containers(FRESH).await?;
     let is_replaced = |container: &&Container| {

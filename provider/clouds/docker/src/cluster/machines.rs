@@ -55,8 +55,8 @@ fn machine(docker: &Docker, container: &Container, later_tags: &Tags) -> Option<
     })
 }
 
-/// Returns whether the container has the name of its machine. `docker commit` copies the labels of a container to an image, and so to
-/// the containers of that image.
+/// Returns whether the container has the name of its machine. `docker commit` copies the labels of a container to an image, and
+/// so to the containers of that image.
 fn is_original(container: &Container, machine: &Machine, anchor_id: &str) -> bool {
     naming::without_replaced_suffix(&container.name).strip_prefix(anchor_id) == Some(&format!(".{}", machine.name()))
 }
@@ -71,8 +71,8 @@ pub(crate) fn copies(docker: &Docker, containers: &[Container], anchor: &AnchorR
         .collect()
 }
 
-/// Returns the control-plane machine that a volume belongs to, if somebody removed its container. Its disks with the etcd data exist, so
-/// it counts as stopped, and [`create`] runs it again.
+/// Returns the control-plane machine that a volume belongs to, if somebody removed its container. Its disks with the etcd data
+/// exist, so it counts as stopped, and [`create`] runs it again.
 fn without_container(volume: &Volume, containers: &[Container]) -> Option<Machine> {
     let name = container_of_state_volume(volume)?;
     let role = MachineRole::from_name(volume.labels.get(tags::ROLE)?)?;
@@ -124,8 +124,8 @@ pub(crate) async fn list(docker: &Docker, anchor_id: &str, max_age: Duration) ->
 
 /// Creates a machine, or finds the one that an earlier attempt created, and waits until it runs.
 ///
-/// The container name is unique, so a machine that it replaces is deleted first. An interrupted [`rebuild`] is resumed. A control-plane
-/// machine whose container was removed gets a new one with its disks.
+/// The container name is unique, so a machine that it replaces is deleted first. An interrupted [`rebuild`] is resumed. A
+/// control-plane machine whose container was removed gets a new one with its disks.
 pub(crate) async fn create(docker: &Docker, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
     let machine_name = spec.name();
     let name = naming::machine(&cluster.scope, &cluster.name, &machine_name);

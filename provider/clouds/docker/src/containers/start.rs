@@ -62,7 +62,8 @@ fn explain(failure: Failure) -> Error {
     Failure { message, ..failure }.into()
 }
 
-/// Returns the host port that Docker's message names, or all published ports if it names none, as in `failed to listen on TCP socket`.
+/// Returns the host port that Docker's message names, or all published ports if it names none, as in
+/// `failed to listen on TCP socket`.
 ///
 /// The port of the container can follow: `failed to bind host port for 0.0.0.0:8080:172.18.0.2:80/tcp`.
 pub(super) fn ports_in_use(message: &str, container: &Container) -> Vec<u16> {

@@ -1,5 +1,5 @@
-//! Compares how fast the provider starts with terraform-provider-time, a small official provider in Go. Terraform starts each provider
-//! several times per command. Fails if the provider is not fast enough, or uses too much memory.
+//! Compares how fast the provider starts with terraform-provider-time, a small official provider in Go. Terraform starts each
+//! provider several times per command. Fails if the provider is not fast enough, or uses too much memory.
 //!
 //! Run it with `make bench`, which builds both programs.
 

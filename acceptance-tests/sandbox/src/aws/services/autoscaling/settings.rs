@@ -109,7 +109,8 @@ async fn set(cloud: &Cloud, key: &Key, parameters: &Parameters, group: &mut Grou
         return Ok(());
     }
     set_policy(&policy, group)?;
-    // Auto Scaling tries the launch with the user's permissions, without starting anything (user guide, "Launch template support").
+    // Auto Scaling tries the launch with the user's permissions, without starting anything (user guide, "Launch template
+    // support").
     for instance_type in &group.instance_types {
         let request = scaling::launch_request(&cloud.state(), key, group, instance_type, false).map_err(invalid)?;
         let policy = cloud.state().policy.clone();
@@ -178,8 +179,8 @@ fn set_policy(policy: &Parameters, group: &mut Group) -> Result<(), AwsError> {
     Ok(())
 }
 
-/// Auto Scaling creates its default role as the user. Other roles must exist (user guide, "Service-linked roles for Amazon EC2 Auto Scaling").
-/// AWS does not document the texts of these errors.
+/// Auto Scaling creates its default role as the user. Other roles must exist (user guide, "Service-linked roles for Amazon EC2
+/// Auto Scaling"). AWS does not document the texts of these errors.
 async fn check_role(cloud: &Cloud, caller: Caller<'_>, arn: &str) -> Result<(), AwsError> {
     let name = arn.rsplit('/').next().unwrap_or_default();
     if name == DEFAULT_ROLE && cloud.state().autoscaling_roles.contains(caller.account) {

@@ -16,7 +16,8 @@ pub(crate) async fn check_quota(cloud: &Cloud, request: &Request, account: &str)
     Err(AwsError::new("AddressLimitExceeded", "The maximum number of addresses has been reached."))
 }
 
-/// `ReleaseAddress`: fails while a NAT gateway has the address, and for a while after its deletion (terraform-aws-modules/terraform-aws-vpc#64).
+/// `ReleaseAddress`: fails while a NAT gateway has the address, and for a while after its deletion
+/// (terraform-aws-modules/terraform-aws-vpc#64).
 pub(crate) fn check_release(cloud: &Cloud, request: &Request) -> Result<(), AwsError> {
     let id = request.parameters.get("AllocationId").unwrap_or_default();
     if !is_used(cloud, id) {

@@ -1,7 +1,7 @@
 //! Client tokens of actions that create network objects, which moto ignores.
 //!
-//! EC2 answers a known token with the first response, whatever happened to the object (EC2 developer guide, "Ensuring idempotency in
-//! Amazon EC2 API requests").
+//! EC2 answers a known token with the first response, whatever happened to the object (EC2 developer guide, "Ensuring idempotency
+//! in Amazon EC2 API requests").
 
 use crate::aws::cloud::Cloud;
 use crate::aws::state::{Answered, Token};

@@ -144,9 +144,9 @@ pub(crate) fn record_attachment(cloud: &Cloud, request: &Request) {
     cloud.state().gateways_usable_from.insert(parameter(request, "InternetGatewayId").to_owned(), from);
 }
 
-/// `CreateRoute` and `ReplaceRoute`: the NAT gateway must exist, which EC2 may not know for a while (kubernetes/kops#9637). The internet gateway
-/// must be attached to the VPC of the route table. EC2 may not know this for a
-/// while (giantswarm/aws-operator#634).
+/// `CreateRoute` and `ReplaceRoute`: the NAT gateway must exist, which EC2 may not know for a while (kubernetes/kops#9637). The
+/// internet gateway must be attached to the VPC of the route table. EC2 may not know this for a while
+/// (giantswarm/aws-operator#634).
 pub(crate) async fn check_route(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
     let nat_gateway = parameter(request, "NatGatewayId");
     if !nat_gateway.is_empty() && !nat_gateways::exists(cloud, nat_gateway) {

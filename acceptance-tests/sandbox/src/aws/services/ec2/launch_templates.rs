@@ -1,5 +1,5 @@
-//! Launch templates. EC2 hardly validates their content: mistakes only show when an instance is launched (EC2 user guide, "Restrictions for
-//! Amazon EC2 launch templates").
+//! Launch templates. EC2 hardly validates their content: mistakes only show when an instance is launched (EC2 user guide,
+//! "Restrictions for Amazon EC2 launch templates").
 
 use std::time::Instant;
 

@@ -25,7 +25,8 @@ pub(crate) fn exists(cloud: &Cloud, id: &str) -> bool {
     !state.is_hidden(id) && state.nat_gateways.get(id).is_some_and(|gateway| gateway.state() != "deleted")
 }
 
-/// `CreateNatGateway`: EC2 checks the address and the internet gateway only after the response (EC2 API reference, `NatGateway$FailureCode`).
+/// `CreateNatGateway`: EC2 checks the address and the internet gateway only after the response (EC2 API reference,
+/// `NatGateway$FailureCode`).
 pub(crate) async fn create(cloud: &Cloud, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {
     let caller = caller(request, account);
     let parameter = |key: &str| request.parameters.get(key).unwrap_or_default();

@@ -37,8 +37,8 @@ fn other_address(address: Ipv4Addr) -> Ipv4Addr {
     Ipv4Addr::from(u32::from(address) ^ 0x200)
 }
 
-/// `StartInstances`: instances are `pending`, and `running` after a delay. They keep their disks, but get another public address (EC2 user
-/// guide, "Public IPv4 addresses").
+/// `StartInstances`: instances are `pending`, and `running` after a delay. They keep their disks, but get another public address
+/// (EC2 user guide, "Public IPv4 addresses").
 pub(crate) fn start(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {
     let (response, changed) = next_target(cloud, request, account, "started", |phase| match phase {
         Phase::Stopped => Some(Phase::Pending),

@@ -8,8 +8,8 @@ use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
 use crate::aws::wire::xml::Element;
 
-/// Whether an object with these tags matches the filters of a request. `value` returns other properties, or `None` if the sandbox does not
-/// know the filter.
+/// Whether an object with these tags matches the filters of a request. `value` returns other properties, or `None` if the sandbox
+/// does not know the filter.
 pub(crate) fn matches_filters<'v>(
     request: &Request,
     tags: &tags::Tags,

@@ -14,8 +14,8 @@ use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::xml::Element;
 
-/// Default quota of targets for a load balancer with cross-zone load balancing. A target counts once for each target group (Network Load
-/// Balancer user guide, "Quotas").
+/// Default quota of targets for a load balancer with cross-zone load balancing. A target counts once for each target group
+/// (Network Load Balancer user guide, "Quotas").
 const MAX_TARGETS: usize = 500;
 
 /// Returns the instance IDs and ports in a request. Ports default to that of the target group.

@@ -1,7 +1,7 @@
 //! Checksums of multipart uploads.
 //!
-//! The algorithm of the parts must be that of the upload, and the last request must repeat the checksums of all parts. Source: the S3 API
-//! reference, `CreateMultipartUpload` and `CompleteMultipartUpload`. moto checks neither.
+//! The algorithm of the parts must be that of the upload, and the last request must repeat the checksums of all parts. Source:
+//! the S3 API reference, `CreateMultipartUpload` and `CompleteMultipartUpload`. moto checks neither.
 
 use http::{HeaderMap, HeaderName};
 

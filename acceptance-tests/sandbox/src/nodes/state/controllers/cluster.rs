@@ -44,7 +44,8 @@ impl Outputs {
             }
             self.add(("cluster", "Members.cluster.talos.dev", "cluster.MemberController"), hostname, yaml, proto);
         }
-        // Only while etcd is healthy (`internal/app/machined/pkg/controllers/etcd/member.go`): not during a boot, and not as a learner.
+        // Only while etcd is healthy (`internal/app/machined/pkg/controllers/etcd/member.go`): not during a boot, and not as a
+        // learner.
         if let Some(data) = node.disk.etcd
             && node.service("etcd").is_some_and(Service::is_up)
         {

@@ -128,8 +128,9 @@ impl Outputs {
             }
         }
     }
-    /// Describes a static pod with the arguments that result from Talos' defaults and the settings. If Talos rejects an argument, its controller
-    /// fails, and the previous description stays (`internal/app/machined/pkg/controllers/k8s/control_plane_final.go` of Talos v1.14).
+    /// Describes a static pod with the arguments that result from Talos' defaults and the settings. If Talos rejects an argument,
+    /// its controller fails, and the previous description stays
+    /// (`internal/app/machined/pkg/controllers/k8s/control_plane_final.go` of Talos v1.14).
     fn merged_static_pod_config(
         &mut self,
         node: &Node,

@@ -52,8 +52,8 @@ spec:
           verifyAttestationSignatures(i, attestations.signature, [attestors.workflow]) > 0
         )
       message: An image of InferaDB has no valid signature. Sign it with the workflow sign-image.yaml of inferadb/deploy.
-    # Each repository that calls the workflow gets its identity, so the workflow adds the caller to what it signs. The certificate names the
-    # caller too, but Kyverno 1.19 ignores `additionalExtensions` in this kind of policy.
+    # Each repository that calls the workflow gets its identity, so the workflow adds the caller to what it signs. The certificate
+    # names the caller too, but Kyverno 1.19 ignores `additionalExtensions` in this kind of policy.
     - expression: >-
         (images.containers + images.initContainers + images.ephemeralContainers).all(i,
           extractPayload(i, attestations.signature).subject.exists(s,

@@ -10,8 +10,8 @@ patches:
   - target:
       group: policies.kyverno.io
     patch: |
-      # A wrong policy must not stop the control plane, the network, Flux or Kyverno, which are needed to correct it. By name: whoever
-      # can label a namespace must not be able to exempt it.
+      # A wrong policy must not stop the control plane, the network, Flux or Kyverno, which are needed to correct it. By name:
+      # whoever can label a namespace must not be able to exempt it.
       - op: add
         path: /spec/matchConstraints/namespaceSelector
         value:
@@ -25,8 +25,8 @@ patches:
         value:
           podControllers:
             controllers: []
-  # Kyverno copies these policies into ValidatingAdmissionPolicies, which the API server evaluates even while Kyverno is down. They cannot
-  # use Kyverno's own CEL functions.
+  # Kyverno copies these policies into ValidatingAdmissionPolicies, which the API server evaluates even while Kyverno is down.
+  # They cannot use Kyverno's own CEL functions.
   - target:
       kind: ValidatingPolicy
     patch: |

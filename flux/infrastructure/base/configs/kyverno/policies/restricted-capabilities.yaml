@@ -1,4 +1,5 @@
-# Pod Security has one level for a whole namespace. If one pod needs the level `privileged`, this policy still restricts the others.
+# Pod Security has one level for a whole namespace. If one pod needs the level `privileged`, this policy still restricts the
+# others.
 apiVersion: policies.kyverno.io/v1
 kind: ValidatingPolicy
 metadata:

@@ -128,8 +128,8 @@ impl Comparison<'_> {
         self.change(id, kind, Some(old), None)
     }
 
-    /// Returns what happens to an object that another Kustomization applies now. Flux labels an object with its Kustomization, and
-    /// a Kustomization only prunes objects with its own label. So the object survives if the new one applies it first.
+    /// Returns what happens to an object that another Kustomization applies now. Flux labels an object with its Kustomization,
+    /// and a Kustomization only prunes objects with its own label. So the object survives if the new one applies it first.
     fn move_kind(&self, id: &ObjectId, old: AppliedObject<'_>, new: AppliedObject<'_>) -> ChangeKind {
         let from = old.applier.id();
         match fate(id, old, &self.before, &self.after) {

@@ -70,7 +70,8 @@ fn is_protected(object: &Object) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DataLoss {
     None,
-    /// Depends on other objects: Kubernetes keeps the claims of a StatefulSet by default, and a Helm release can contain anything.
+    /// Depends on other objects: Kubernetes keeps the claims of a StatefulSet by default, and a Helm release can contain
+    /// anything.
     Possible,
     Certain,
 }

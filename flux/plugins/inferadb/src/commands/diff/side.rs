@@ -41,8 +41,8 @@ impl<'c> Side<'c> {
         Side { objects, conflicts, appliers: appliers.into_iter().map(|applier| (applier.id(), applier)).collect() }
     }
 
-    /// Returns the IDs of all whose objects are not known: they failed, were skipped, or lack remote files that the other side does
-    /// not.
+    /// Returns the IDs of all whose objects are not known: they failed, were skipped, or lack remote files that the other side
+    /// does not.
     pub(super) fn failed_appliers(&self, other: &Side<'_>) -> BTreeSet<&str> {
         let lacks_more = |id: &str, applier: &Applier| {
             let lacks_too = other.appliers.get(id).map(|other| other.remote_files()).unwrap_or_default();

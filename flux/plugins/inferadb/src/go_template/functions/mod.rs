@@ -110,8 +110,8 @@ fn find_unknown(value: &Value) -> Option<&str> {
     }
 }
 
-/// Returns the size of a value: the number of its parts and, for texts, of kilobytes. Stops counting at a limit, as a small number
-/// of shared lists can stand for a huge value.
+/// Returns the size of a value: the number of its parts and, for texts, of kilobytes. Stops counting at a limit, as a small
+/// number of shared lists can stand for a huge value.
 pub(super) fn size(value: &Value, limit: usize) -> usize {
     let sum = |values: &mut dyn Iterator<Item = &Value>| {
         let mut total = 1;

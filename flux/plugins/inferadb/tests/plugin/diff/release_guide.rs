@@ -1,6 +1,7 @@
 //! Runs the commands of `docs/guides/release.md` in a clone of this repository's tree, and compares the output that it shows.
 //!
-//! git and the plugin are real. Stand-ins replace Flux' image automation and GitHub. For kubectl, the named object must be in the tree.
+//! git and the plugin are real. Stand-ins replace Flux' image automation and GitHub. For kubectl, the named object must be in the
+//! tree.
 
 use std::fs;
 use std::path::{Path, PathBuf};

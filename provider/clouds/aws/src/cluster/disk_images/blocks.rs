@@ -29,10 +29,11 @@ pub(super) struct Block {
     _memory: Option<OwnedSemaphorePermit>,
 }
 
-/// Decompresses an image in another thread, which ends when the receiver is dropped. All blocks are valid only if the task succeeds.
+/// Decompresses an image in another thread, which ends when the receiver is dropped. All blocks are valid only if the task
+/// succeeds.
 ///
-/// Skips only empty blocks outside partitions: Talos wipes the partitions that it creates there. The disks of nodes are encrypted, so a block
-/// that is not in the snapshot reads as random data, which would damage the file system for booting.
+/// Skips only empty blocks outside partitions: Talos wipes the partitions that it creates there. The disks of nodes are
+/// encrypted, so a block that is not in the snapshot reads as random data, which would damage the file system for booting.
 ///
 /// Does not wait until empty blocks are written. That can take minutes, in which the server would close the connection.
 pub(super) fn read(image: DiskImage) -> (mpsc::UnboundedReceiver<Block>, JoinHandle<Result<(), String>>) {

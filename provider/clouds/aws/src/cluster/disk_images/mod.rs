@@ -1,7 +1,7 @@
 //! Images that are uploaded for a cluster: an EBS snapshot with the disk, and an AMI that refers to it.
 //!
-//! The AMI has the same settings as the official one of its Talos version. Its name is unique in the account and region, which prevents
-//! duplicates.
+//! The AMI has the same settings as the official one of its Talos version. Its name is unique in the account and region, which
+//! prevents duplicates.
 
 mod blocks;
 mod find;

@@ -116,7 +116,8 @@ impl Request<'_> {
         }
     }
 
-    /// Every group lists its instance types, so that the cluster autoscaler never has to read a launch template with its user data.
+    /// Every group lists its instance types, so that the cluster autoscaler never has to read a launch template with its user
+    /// data.
     fn policy(&self, version: &Version) -> MixedInstancesPolicy {
         let template = LaunchTemplateSpecification::builder().launch_template_id(&version.id).version(&version.number).build();
         let overrides = self.spec.machine_types.iter().map(|name| LaunchTemplateOverrides::builder().instance_type(name).build());
@@ -193,8 +194,8 @@ impl Request<'_> {
         once_visible(call).await.map(drop).map_err(|failure| self.explain(failure))
     }
 
-    /// Adds the next step to errors about the service-linked role. Auto Scaling creates its default role as the user, with the first group
-    /// of an account (user guide, "Service-linked roles for Amazon EC2 Auto Scaling").
+    /// Adds the next step to errors about the service-linked role. Auto Scaling creates its default role as the user, with the
+    /// first group of an account (user guide, "Service-linked roles for Amazon EC2 Auto Scaling").
     fn explain(&self, failure: Failure) -> Error {
         let text = failure.message.to_lowercase().replace(['-', ' '], "");
         if !text.contains("servicelinkedrole") && !text.contains("awsserviceroleforautoscaling") {

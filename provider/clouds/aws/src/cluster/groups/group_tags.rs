@@ -26,7 +26,8 @@ pub(super) const LAUNCHED_FROM: &str = "aws:ec2launchtemplate:id";
 
 /// The node termination handler ignores other instances (`pkg/config/config.go` in aws/aws-node-termination-handler).
 const MANAGED: &str = "aws-node-termination-handler/managed";
-/// Prefix of the tags that the cluster autoscaler reads (`cluster-autoscaler/cloudprovider/aws/aws_manager.go` in kubernetes/autoscaler).
+/// Prefix of the tags that the cluster autoscaler reads (`cluster-autoscaler/cloudprovider/aws/aws_manager.go` in
+/// kubernetes/autoscaler).
 const AUTOSCALER: &str = "k8s.io/cluster-autoscaler/";
 /// With this tag, the cluster autoscaler uses a group.
 pub(super) const AUTOSCALER_ENABLED: &str = "k8s.io/cluster-autoscaler/enabled";
@@ -77,7 +78,8 @@ pub(super) fn of_group(cluster: &ClusterRef, spec: &GroupSpec, template: String)
     tags
 }
 
-/// Returns the key of the tag by which the autoscaler of this cluster finds its groups. The name of a cluster alone is not unique in an account.
+/// Returns the key of the tag by which the autoscaler of this cluster finds its groups. The name of a cluster alone is not unique
+/// in an account.
 pub(super) fn autoscaler_of(scope: &Scope, cluster: &str) -> String {
     format!("{AUTOSCALER}{}", crate::naming::cluster_name(scope, cluster))
 }

@@ -1,7 +1,7 @@
 //! Groups: Auto Scaling groups in one zone, each with a launch template of the same name.
 //!
-//! `state` reads them, `apply` and `template` create and update them, and `remove` detaches instances and deletes groups. A tag on the anchor says
-//! whether a cluster has groups, so that other clusters need neither calls nor permissions for Auto Scaling.
+//! `state` reads them, `apply` and `template` create and update them, and `remove` detaches instances and deletes groups. A tag
+//! on the anchor says whether a cluster has groups, so that other clusters need neither calls nor permissions for Auto Scaling.
 
 mod apply;
 mod group_tags;
@@ -26,7 +26,8 @@ use crate::naming;
 /// The process that moves instances between zones.
 const ZONE_REBALANCING: &str = "AZRebalance";
 
-/// Returns the name of a group and of its launch template. Both are unique in the account and region, and can have 128 characters.
+/// Returns the name of a group and of its launch template. Both are unique in the account and region, and can have 128
+/// characters.
 fn group_name(anchor_id: &str, cluster: &str, pool: &str, zone: &str) -> String {
     format!("inferadb-{cluster}-{pool}-{zone}-{}", naming::digest(&["group", anchor_id, pool, zone], 10))
 }

@@ -14,7 +14,8 @@ use crate::inventory::FRESH;
 use crate::tags::Tags;
 use crate::{anchors, tags};
 
-/// Tags instances and detaches them, as kops does for a rolling update (`detachInstance` in `upup/pkg/fi/cloudup/awsup/aws_cloud.go`).
+/// Tags instances and detaches them, as kops does for a rolling update (`detachInstance` in
+/// `upup/pkg/fi/cloudup/awsup/aws_cloud.go`).
 pub(super) async fn detach(aws: &Aws, group: &str, ids: &[String], replacement: Replacement) -> Result<()> {
     // Only the tag shows the next apply that it must terminate an instance.
     try_join_all(ids.iter().map(|id| machines::tag(aws, id, group_tags::DETACHED, id))).await?;

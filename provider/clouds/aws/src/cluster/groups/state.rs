@@ -72,7 +72,8 @@ impl Aws {
     }
 }
 
-/// Returns the pool and the zone of a group or launch template, if it belongs to this cluster. A copy has the same tags, but another name.
+/// Returns the pool and the zone of a group or launch template, if it belongs to this cluster. A copy has the same tags, but
+/// another name.
 pub(super) fn place(anchor: &AnchorResource, name: Option<&str>, tags: &Tags) -> Option<(String, String)> {
     let (pool, name) = (tags.get(tags::POOL)?, name?);
     let (zone, _hash) = name.strip_prefix(&format!("inferadb-{}-{pool}-", anchor.name))?.rsplit_once('-')?;
@@ -157,8 +158,8 @@ pub(super) fn count(number: Option<i32>) -> u32 {
     number.and_then(|number| u32::try_from(number).ok()).unwrap_or(0)
 }
 
-/// Returns a group of this cluster. It has only those of its instances that are in `machines`: Auto Scaling and EC2 do not learn of changes
-/// at the same time.
+/// Returns a group of this cluster. It has only those of its instances that are in `machines`: Auto Scaling and EC2 do not learn
+/// of changes at the same time.
 pub(super) fn describe(
     anchor: &AnchorResource,
     group: &AutoScalingGroup,
@@ -270,7 +271,8 @@ pub(super) async fn launch_failure(aws: &Aws, group: &str) -> Result<Option<Laun
     }))
 }
 
-/// Returns the error for a failed launch. The texts are from the Auto Scaling user guide, "Troubleshoot EC2 instance launch failures".
+/// Returns the error for a failed launch. The texts are from the Auto Scaling user guide, "Troubleshoot EC2 instance launch
+/// failures".
 fn launch_error(object: String, cause: &str) -> Error {
     let operation = super::super::run::RUN;
     let has = |texts: &[&str]| texts.iter().any(|text| cause.contains(text));

@@ -1,5 +1,5 @@
-//! The ephemeral resource `notes_draft`: a file that is deleted when it is closed. Its text makes it misbehave: `hang` waits after the
-//! file is written, and `change` returns another text.
+//! The ephemeral resource `notes_draft`: a file that is deleted when it is closed. Its text makes it misbehave: `hang` waits
+//! after the file is written, and `change` returns another text.
 
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};

@@ -1,4 +1,5 @@
-//! Connections that a cluster cannot be repaired without. They are derived from the objects, so that editing the table cannot hide their loss.
+//! Connections that a cluster cannot be repaired without. They are derived from the objects, so that editing the table cannot
+//! hide their loss.
 
 use std::net::Ipv4Addr;
 

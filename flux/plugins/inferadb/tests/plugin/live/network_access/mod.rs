@@ -1,7 +1,8 @@
-//! Evaluates the network policies of all clusters with Cilium's policy engine, and compares the result with docs/network-access.md.
+//! Evaluates the network policies of all clusters with Cilium's policy engine, and compares the result with
+//! docs/network-access.md.
 //!
-//! `workloads` and `operators` find the pods, `table` reads the page, and `essentials` has the connections that a cluster cannot be
-//! repaired without.
+//! `workloads` and `operators` find the pods, `table` reads the page, and `essentials` has the connections that a cluster cannot
+//! be repaired without.
 
 mod cluster;
 mod essentials;

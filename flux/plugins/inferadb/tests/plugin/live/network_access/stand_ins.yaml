@@ -1,5 +1,6 @@
-# The pods of HelmReleases whose charts no Go module contains. Labels and ports are from `helm template` with our values. Compare them
-# again when you upgrade a chart. A pod with `if` only exists if that value of the release is true. The API server calls ports named `webhook`.
+# The pods of HelmReleases whose charts no Go module contains. Labels and ports are from `helm template` with our values. Compare
+# them again when you upgrade a chart. A pod with `if` only exists if that value of the release is true. The API server calls
+# ports named `webhook`.
 aws-ebs-csi-driver:
   ebs-csi-controller:
     labels: { app: ebs-csi-controller, app.kubernetes.io/name: aws-ebs-csi-driver }
