@@ -99,7 +99,14 @@ fn selector(random: &mut Random, keys: &[&str], prefixes: &[&str]) -> Value {
             if name.ends_with("metadata.name") || name.ends_with("pod.namespace") { &NAMESPACES } else { &VALUES };
         // All pods have a service account, but that of a stand-in is not known.
         match random.below(if name == SERVICE_ACCOUNT { 5 } else { 7 }) {
-            0..=2 => selector["matchLabels"][key] = json!(random.choose(values)),
+            0..=2 => {
+                let value = random.choose(values);
+                // Cilium keeps only one of the labels `a` and `any:a`, while the plugin requires both.
+                let twin = key.strip_prefix("any:").map_or_else(|| format!("any:{key}"), str::to_owned);
+                if selector.get("matchLabels").is_none_or(|labels| labels.get(&twin).is_none()) {
+                    selector["matchLabels"][key] = json!(value);
+                }
+            }
             3 => expressions.push(
                 json!({"key": key, "operator": "In", "values": some(random, &[1, 2], |random| json!(random.choose(values)))}),
             ),
