@@ -38,5 +38,9 @@ pub(crate) fn validate(sh: &Shell) -> Result<()> {
     let plugin = built(sh, "flux-inferadb");
     let charts = ".build/charts/{{.Chart}}-{{.Version}}";
     let validate = cmd!(sh, "{plugin} validate --vars flux/bootstrap.yaml --waived --chart-location {charts}");
+    // Envoy Gateway's chart has these definitions in a subchart.
+    let is_gateway = |chart: &PathBuf| chart.file_name().is_some_and(|name| name.to_string_lossy().starts_with("gateway-helm-"));
+    let gateway = sh.read_dir(".build/charts")?.into_iter().find(is_gateway).context(".build/charts lacks gateway-helm")?;
+    let validate = validate.arg("--crd-location").arg(gateway.join("charts/crds/crds/generated"));
     Ok(validate.env("INFERADB_SCHEMA_DIR", schemas).env("PATH", Toolbox::new(sh).path()?).quiet().run()?)
 }
