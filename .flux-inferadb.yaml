@@ -1,7 +1,7 @@
 # Settings of `flux inferadb` for this repository: docs/flux-plugin.md
 strict: true
 schemas:
-  kubernetes: "1.36"
+  kubernetes: 1.36.8
   crds:
     # Cilium's operator creates these, so the chart does not contain them.
     - version-from: OCIRepository/flux-system/cilium

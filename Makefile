@@ -10,7 +10,8 @@ unexport TF_CLI_CONFIG_FILE
 XTASK = $(if $(shell command -v cargo),cargo xtask,$(error cargo is missing from PATH. Install Rust: https://rustup.rs))
 BUILD := cargo build --locked --workspace
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
-PLUGIN := $(TOOLS) cargo run --quiet --locked --package flux-inferadb --
+# `make flux` downloads schemas and charts into .build/schemas.
+PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --
 # Options of the plugin that also render the charts of Go modules.
 RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}}'
 
@@ -77,6 +78,7 @@ sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cd
 
 scan: ## Scan the repository and the images in flux/ for vulnerabilities; needs Trivy
 	@$(XTASK) tools kustomize helm charts
+	$(if $(INFERADB_SCHEMA_DIR),,$(PLUGIN) schemas --vars flux/bootstrap.yaml)
 	$(PLUGIN) build $(RENDER) > .build/objects.yaml
 	scripts/scan.sh .build/objects.yaml
 

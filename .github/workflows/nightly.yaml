@@ -21,3 +21,5 @@ jobs:
           terraform_wrapper: false
       - run: cargo install --locked cargo-deny@0.19.0
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run all # the tests start their own Docker engine
+      - if: always() # the cache is saved without root
+        run: sudo chown -R "$USER" . ~/.cargo ~/.cache

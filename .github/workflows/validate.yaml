@@ -24,6 +24,8 @@ jobs:
           terraform_wrapper: false
       - run: cargo install --locked cargo-deny@0.19.0
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run # the tests start their own Docker engine
+      - if: always() # the cache is saved without root
+        run: sudo chown -R "$USER" . ~/.cargo ~/.cache
 
   diff:
     if: github.event_name == 'pull_request'

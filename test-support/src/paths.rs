@@ -25,10 +25,10 @@ pub fn charts() -> PathBuf {
     tool("charts", "charts")
 }
 
-/// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or the one that `flux inferadb schemas` filled.
+/// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or the one that `make flux` fills.
 pub fn schemas() -> PathBuf {
-    let Some(folder) = std::env::var_os("INFERADB_SCHEMA_DIR").map(PathBuf::from) else { return tool("schemas", "schemas") };
-    assert!(folder.is_dir(), "INFERADB_SCHEMA_DIR names {}, which is not a folder.", folder.display());
+    let folder = repository().join(std::env::var_os("INFERADB_SCHEMA_DIR").unwrap_or_else(|| ".build/schemas".into()));
+    assert!(folder.is_dir(), "{} is missing. Run `make flux`, or set INFERADB_SCHEMA_DIR.", folder.display());
     folder
 }
 

@@ -1,21 +1,25 @@
 //! Validates the GitOps tree with the plugin.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
-use crate::tools::{self, Toolbox};
+use crate::tools::{self, Toolbox, Unavailable};
 use crate::workspace::built;
 
 /// What [`validate`] and [`schemas`] need.
 pub(crate) const TOOLS: &[&str] = &["kustomize", "helm", "charts"];
 
+/// The exit code of `flux inferadb schemas` without a network.
+const UNREACHABLE: i32 = 3;
+
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     tools::require(sh, &["cc", "git", "go"])?;
     Toolbox::new(sh).provide_all(TOOLS)?;
     cmd!(sh, "cargo build --locked --package flux-inferadb").run()?;
-    validate(sh)
+    validate(sh, Some(&schemas(sh)?))
 }
 
 /// Returns the folder with the schemas of other projects: `$INFERADB_SCHEMA_DIR`, or one that the built plugin fills.
@@ -27,14 +31,17 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
     }
     let (plugin, folder) = (built(sh, "flux-inferadb"), sh.current_dir().join(".build/schemas"));
     let download = cmd!(sh, "{plugin} schemas --vars flux/bootstrap.yaml --dir {folder}");
-    let download = download.env("PATH", Toolbox::new(sh).path()?).quiet().run();
-    download.ok().context("`flux inferadb schemas` could not download them, and INFERADB_SCHEMA_DIR is not set.")?;
-    Ok(folder)
+    match Command::from(download.env("PATH", Toolbox::new(sh).path()?)).status()?.code() {
+        Some(0) => Ok(folder),
+        Some(UNREACHABLE) => {
+            bail!(Unavailable("`flux inferadb schemas` reached no server, and INFERADB_SCHEMA_DIR is not set.".into()))
+        }
+        _ => bail!("`flux inferadb schemas` failed"),
+    }
 }
 
-/// Validates all clusters with the built plugin.
-pub(crate) fn validate(sh: &Shell) -> Result<()> {
-    let schemas = schemas(sh).context("the schemas are missing")?;
+/// Validates all clusters with the built plugin. Without a folder of schemas, checks only the rules that need none.
+pub(crate) fn validate(sh: &Shell, schemas: Option<&Path>) -> Result<()> {
     let plugin = built(sh, "flux-inferadb");
     let charts = ".build/charts/{{.Chart}}-{{.Version}}";
     let validate = cmd!(sh, "{plugin} validate --vars flux/bootstrap.yaml --waived --chart-location {charts}");
@@ -42,5 +49,9 @@ pub(crate) fn validate(sh: &Shell) -> Result<()> {
     let is_gateway = |chart: &PathBuf| chart.file_name().is_some_and(|name| name.to_string_lossy().starts_with("gateway-helm-"));
     let gateway = sh.read_dir(".build/charts")?.into_iter().find(is_gateway).context(".build/charts lacks gateway-helm")?;
     let validate = validate.arg("--crd-location").arg(gateway.join("charts/crds/crds/generated"));
-    Ok(validate.env("INFERADB_SCHEMA_DIR", schemas).env("PATH", Toolbox::new(sh).path()?).quiet().run()?)
+    let validate = match schemas {
+        Some(schemas) => validate.env("INFERADB_SCHEMA_DIR", schemas),
+        None => validate.env("INFERADB_SCHEMA_DIR", ".build/schemas").arg("--skip-rule=schema-missing"),
+    };
+    validate.env("PATH", Toolbox::new(sh).path()?).quiet().run().ok().context("`flux inferadb validate` failed")
 }

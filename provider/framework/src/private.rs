@@ -21,7 +21,7 @@ struct PlanData<'a, Private, Planned> {
 
 #[derive(Default, Serialize, Deserialize)]
 struct PlaceholderData {
-    #[serde(default, deserialize_with = "null_as_some_if_valid", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "null_as_some", skip_serializing_if = "Option::is_none")]
     private: Option<Json>,
     #[serde(default)]
     errors: Vec<String>,
@@ -30,17 +30,15 @@ struct PlaceholderData {
 #[derive(Deserialize)]
 #[serde(bound = "Private: DeserializeOwned, Planned: DeserializeOwned")]
 struct Data<Private, Planned> {
-    #[serde(default, deserialize_with = "null_as_some_if_valid")]
+    #[serde(default, deserialize_with = "null_as_some")]
     private: Option<Private>,
-    #[serde(default, deserialize_with = "null_as_some_if_valid")]
+    #[serde(default, deserialize_with = "null_as_some")]
     planned: Option<Planned>,
 }
 
-/// Distinguishes a stored `()`, which is encoded as null, from a missing field. If `T` does not accept null, null becomes `None`:
-/// earlier versions of this crate encoded `None` that way.
-fn null_as_some_if_valid<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<Option<T>, D::Error> {
-    let value = Option::<T>::deserialize(deserializer)?;
-    Ok(value.or_else(|| serde_json::from_value(Json::Null).ok()))
+/// Distinguishes a stored `()`, which is encoded as null, from a missing field.
+fn null_as_some<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 /// Encodes private state. Without one, the result is empty.

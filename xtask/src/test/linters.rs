@@ -1,6 +1,6 @@
 //! The linters.
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use xshell::{Shell, cmd};
 
 use crate::workspace::files;
@@ -27,7 +27,7 @@ pub(super) fn workflows(sh: &Shell) -> Result<()> {
 pub(super) fn words(sh: &Shell) -> Result<()> {
     let patterns = ["*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml", ":!talos/patches/common/cilium.yaml"];
     let files = files(sh, &patterns)?;
-    Ok(cmd!(sh, ".build/bin/vale --output line {files...}").quiet().secret().run()?)
+    cmd!(sh, ".build/bin/vale --output line {files...}").quiet().run().ok().context("Vale failed")
 }
 
 pub(super) fn shell(sh: &Shell) -> Result<()> {
@@ -35,8 +35,8 @@ pub(super) fn shell(sh: &Shell) -> Result<()> {
         let first_line = sh.read_file(path).ok().and_then(|text| Some(text.lines().next()?.to_owned())).unwrap_or_default();
         path.rsplit('.').next() == Some("sh") || (first_line.starts_with("#!") && first_line.ends_with("sh"))
     };
-    let scripts: Vec<String> = files(sh, &[":!*.tftpl"])?.into_iter().filter(is_script).collect();
-    Ok(cmd!(sh, "shellcheck --external-sources {scripts...}").quiet().secret().run()?)
+    let scripts: Vec<String> = files(sh, &[":!*.tftpl", ":!examples"])?.into_iter().filter(is_script).collect();
+    cmd!(sh, "shellcheck --external-sources {scripts...}").quiet().run().ok().context("shellcheck failed")
 }
 
 /// `make scan` checks for advisories, which change from day to day.

@@ -9,7 +9,7 @@ mod suites;
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, anyhow};
+use anyhow::{Result, anyhow, ensure};
 use clap::builder::PossibleValuesParser;
 use xshell::{Shell, cmd};
 
@@ -17,7 +17,7 @@ use self::optional::Optional;
 use self::report::Report;
 use self::runner::Run;
 use self::suites::{SUITES, Suite};
-use crate::tools::{self, Toolbox};
+use crate::tools::{self, Toolbox, run_quietly};
 use crate::{docs, flux, format, preflight};
 
 #[derive(clap::Args)]
@@ -46,8 +46,12 @@ impl Args {
         }
     }
 
+    fn is_selection(&self) -> bool {
+        !self.patterns.is_empty() || !self.suite.is_empty()
+    }
+
     fn has_linters(&self) -> bool {
-        self.patterns.is_empty() && self.suite.is_empty() && self.rest.is_none()
+        !self.is_selection() && self.rest.is_none()
     }
 }
 
@@ -65,28 +69,32 @@ pub(crate) fn check(sh: &Shell) -> Result<()> {
 
 pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
     let deadline = args.rest.map(|minutes| Instant::now() + Duration::from_mins(minutes));
-    tools::require(sh, &tools::REQUIRED.iter().map(|(name, _)| *name).collect::<Vec<_>>())?;
-    let mut run = Run::new(sh, &args.patterns, deadline);
-    run.obtain(&Optional::OF_THE_MACHINE)?;
-    preflight::memory(sh)?;
+    let suites = args.suites();
+    let is_for_flux = suites.iter().all(|suite| suite.is_for_flux());
+    let packages = if is_for_flux { "--package=flux-inferadb" } else { "--workspace" };
+    let mut run = Run::new(sh, packages, &args.patterns, deadline);
+    let mut tools = suites::FLUX_TOOLS.to_vec();
+    if is_for_flux {
+        tools::require(sh, &["cc", "git", "go"])?;
+    } else {
+        tools::require(sh, &tools::REQUIRED.iter().map(|(name, _)| *name).collect::<Vec<_>>())?;
+        run.obtain(&Optional::OF_THE_MACHINE)?;
+        preflight::memory(sh)?;
+        tools.extend(suites::TOOLS);
+        tools.extend(run.has(Optional::Docker).then_some("versitygw"));
+    }
     sh.set_var("PATH", Toolbox::new(sh).path()?);
 
     let mut report = Report::default();
     report.catch_signals()?;
     if args.has_linters() {
         report.step("formatting", || format::check(sh));
-    }
-    let mut tools = [&["cargo-nextest"], suites::TOOLS].concat();
-    if args.has_linters() {
         tools.extend(linters::TOOLS.iter().chain(&["tfplugindocs"]));
-    }
-    if run.has(Optional::Docker) {
-        tools.push("versitygw");
     }
     // Cargo does not keep all cores busy, so Go compiles beside it.
     let beside = sh.clone();
     let tools = std::thread::spawn(move || Toolbox::new(&beside).provide_all(&tools));
-    let is_built = report.step("build", || Ok(cmd!(sh, "cargo build --locked --workspace --bins --tests --examples").run()?));
+    let is_built = report.step("build", || Ok(cmd!(sh, "cargo build --locked {packages} --bins --tests --examples").run()?));
     if is_built && args.has_linters() {
         report.step("clippy", || linters::clippy(sh));
     }
@@ -103,9 +111,16 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
         run.step_with(Optional::Shellcheck, &mut report, "shellcheck", || linters::shell(sh));
         run.step_with(Optional::CargoDeny, &mut report, "cargo-deny", || linters::dependencies(sh));
         report.step("provider documentation", || docs::check(sh));
-        report.step("documentation tests", || Ok(cmd!(sh, "cargo test --locked --workspace --doc --quiet").run()?));
-        run.step_with(Optional::Schemas, &mut report, "validation of flux/", || flux::validate(sh));
+        report.step("documentation tests", || run_quietly(cmd!(sh, "cargo test --locked --workspace --doc")).map(drop));
+        if run.has(Optional::Schemas) {
+            report.step("validation of flux/", || flux::validate(sh, Some(&flux::schemas(sh)?)));
+        } else {
+            report.step("validation of flux/ without schemas", || flux::validate(sh, None));
+            report.not_run("validation of flux/ against schemas", "needs schemas");
+        }
     }
-    run.suites(&args.suites(), &mut report);
-    report.finish()
+    run.suites(&suites, &mut report);
+    report.finish()?;
+    ensure!(!args.is_selection() || report.is_complete(), "some of the selected tests did not run");
+    Ok(())
 }

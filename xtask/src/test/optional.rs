@@ -1,10 +1,10 @@
 //! What a machine may lack. Checks that need it are listed as not run, except in CI, where it is a failure.
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use xshell::Shell;
 
 use crate::flux;
-use crate::tools::{Toolbox, find};
+use crate::tools::{Toolbox, Unavailable, find};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Optional {
@@ -43,31 +43,29 @@ impl Optional {
         }
     }
 
-    /// Gets it if possible. The error says how to get it.
+    /// Gets it if possible. The error is [`Unavailable`] if the machine lacks it.
     pub(super) fn obtain(self, sh: &Shell) -> Result<()> {
         let installed = |name: &str, how: &str| {
-            ensure!(find(sh, name).is_some(), "`{name}` is not on PATH. Install it with `{how}`.");
+            ensure!(find(sh, name).is_some(), Unavailable(format!("`{name}` is not on PATH. {how}.")));
             Ok(())
         };
         match self {
-            Self::Shellcheck => installed("shellcheck", "apt-get install shellcheck"),
-            Self::CargoDeny => installed("cargo-deny", "cargo install --locked cargo-deny"),
+            Self::Shellcheck => installed("shellcheck", "Debian: `apt-get install shellcheck`"),
+            Self::CargoDeny => installed("cargo-deny", "Run `cargo install --locked cargo-deny`"),
             Self::Root => {
-                ensure!(rustix::process::geteuid().is_root(), "Run the tests as root, in a VM or container.");
+                ensure!(rustix::process::geteuid().is_root(), Unavailable("Run the tests as root, in a VM or container.".into()));
                 Ok(())
             }
-            Self::Docker if sh.var_os("INFERADB_TEST_DOCKER_HOST").is_some() => installed("docker", "apt-get install docker.io"),
+            Self::Docker if sh.var_os("INFERADB_TEST_DOCKER_HOST").is_some() => installed("docker", "Install Docker's CLI"),
             Self::Docker => {
+                installed("apt-get", "The test images need Debian's packages")?;
                 for program in ["dockerd", "docker", "runc", "iptables"] {
-                    installed(program, "apt-get install docker.io iptables")?;
+                    installed(program, "Run `apt-get install docker.io iptables`")?;
                 }
-                ensure!(find(sh, "apt-get").is_some(), "`apt-get` is not on PATH. The test images need Debian's packages.");
                 Self::Root.obtain(sh)
             }
-            Self::HashicorpAws => Toolbox::new(sh)
-                .provide("terraform-provider-aws")
-                .context("`terraform init` could not download it, and `terraform-provider-aws` is not on PATH."),
-            Self::Schemas => flux::schemas(sh).map(drop),
+            Self::HashicorpAws => Toolbox::new(sh).provide("terraform-provider-aws"),
+            Self::Schemas => flux::schemas(sh).map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder)),
         }
     }
 }

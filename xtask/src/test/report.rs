@@ -55,6 +55,11 @@ impl Report {
         self.notes.push(note);
     }
 
+    /// Whether every step ran.
+    pub(super) fn is_complete(&self) -> bool {
+        !self.steps.iter().any(|step| matches!(step.1, Outcome::NotRun(_)))
+    }
+
     /// Prints the summary. Fails if a step failed.
     pub(super) fn finish(&self) -> Result<()> {
         print!("\n{self}");
@@ -97,6 +102,7 @@ mod tests {
             "── summary\nFAILED   clippy (0 s)\npassed   Vale (0 s)\nnot run  flux-live: no schemas\n"
         );
         assert_eq!(report.finish().unwrap_err().to_string(), "failed: clippy");
+        assert!(!report.is_complete());
     }
 
     #[test]

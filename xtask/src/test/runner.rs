@@ -13,7 +13,7 @@ use super::report::Report;
 use super::services::Services;
 use super::suites::{Runner, Suite, with_part};
 use crate::flux;
-use crate::tools::{Toolbox, run_quietly};
+use crate::tools::{Toolbox, Unavailable, run_quietly};
 use crate::workspace::built;
 
 /// Names of tests, by their test program.
@@ -36,6 +36,8 @@ impl Plan {
 
 pub(super) struct Run<'a> {
     sh: &'a Shell,
+    /// Cargo's selection of packages.
+    packages: &'a str,
     patterns: &'a [String],
     deadline: Option<Instant>,
     /// What this machine lacks, and why.
@@ -43,8 +45,8 @@ pub(super) struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    pub(super) fn new(sh: &'a Shell, patterns: &'a [String], deadline: Option<Instant>) -> Self {
-        Self { sh, patterns, deadline, missing: BTreeMap::new() }
+    pub(super) fn new(sh: &'a Shell, packages: &'a str, patterns: &'a [String], deadline: Option<Instant>) -> Self {
+        Self { sh, packages, patterns, deadline, missing: BTreeMap::new() }
     }
 
     /// Notes what is missing. In CI, that is an error.
@@ -54,7 +56,7 @@ impl<'a> Run<'a> {
             match optional.obtain(self.sh) {
                 Ok(()) => {}
                 Err(error) if is_ci => return Err(error.context(format!("CI needs {}", optional.name()))),
-                Err(error) => drop(self.missing.insert(optional, error.to_string())),
+                Err(error) => drop(self.missing.insert(optional, error.downcast::<Unavailable>()?.0)),
             }
         }
         Ok(())
@@ -135,8 +137,8 @@ impl<'a> Run<'a> {
     }
 
     fn list(&self, filter: &str) -> Result<Tests> {
-        let patterns = self.patterns;
-        let list = cmd!(self.sh, "cargo nextest list --locked --workspace --run-ignored=all -T json -E {filter} {patterns...}");
+        let Self { packages, patterns, .. } = *self;
+        let list = cmd!(self.sh, "cargo nextest list --locked {packages} --run-ignored=all -T json -E {filter} {patterns...}");
         Ok(matching_tests(&serde_json::from_str(&run_quietly(list)?)?))
     }
 
@@ -144,13 +146,12 @@ impl<'a> Run<'a> {
         Toolbox::new(self.sh).provide_all(suite.tools)?;
         let needs_docker =
             tests.values().flatten().any(|test| test.split("::").any(|part| Some(part) == Optional::Docker.part()));
-        let services = Services::start(self.sh, needs_docker)?;
+        let services = if suite.is_for_flux() { None } else { Some(Services::start(self.sh, needs_docker)?) };
         // Most tests wait for other processes half of the time.
-        let threads = (3 * std::thread::available_parallelism().map_or(2, NonZero::get)).min(18).to_string();
-        let patterns = self.patterns;
-        let run =
-            cmd!(self.sh, "cargo nextest run --locked --workspace --run-ignored=all -j {threads} -E {filter} {patterns...}");
-        run.envs(services.env.clone()).quiet().run().ok().context("tests failed")
+        let threads = (4 * std::thread::available_parallelism().map_or(2, NonZero::get)).min(16).to_string();
+        let Self { packages, patterns, .. } = *self;
+        let run = cmd!(self.sh, "cargo nextest run --locked {packages} --run-ignored=all -j {threads} -E {filter} {patterns...}");
+        run.envs(services.iter().flat_map(|services| services.env.clone())).quiet().run().ok().context("tests failed")
     }
 
     fn flux_live(&self) -> Result<()> {
@@ -202,23 +203,30 @@ mod tests {
 
     #[test]
     fn a_missing_tool_is_a_failure_in_ci() {
-        let error = Run::new(&without_programs("true"), &[], None).obtain(&[Optional::Shellcheck]).unwrap_err();
+        let error = Run::new(&without_programs("true"), "--workspace", &[], None).obtain(&[Optional::Shellcheck]).unwrap_err();
         assert!(format!("{error:#}").starts_with("CI needs shellcheck: `shellcheck` is not on PATH"), "{error:#}");
     }
 
     #[test]
     fn a_missing_tool_is_listed_elsewhere() {
         let sh = without_programs("");
-        let (mut run, mut report) = (Run::new(&sh, &[], None), Report::default());
+        let (mut run, mut report) = (Run::new(&sh, "--workspace", &[], None), Report::default());
         run.obtain(&[Optional::Shellcheck]).unwrap();
         run.step_with(Optional::Shellcheck, &mut report, "scripts", || panic!("it cannot run"));
         assert_eq!(report.to_string(), "── summary\nnot run  scripts: needs shellcheck\n");
     }
 
     #[test]
+    fn a_wrong_setting_is_not_a_missing_tool() {
+        let sh = without_programs("");
+        sh.set_var("INFERADB_SCHEMA_DIR", "/nonexistent");
+        assert!(Run::new(&sh, "--workspace", &[], None).obtain(&[Optional::Schemas]).is_err());
+    }
+
+    #[test]
     fn starts_no_suite_that_would_end_after_the_deadline() {
         let (sh, mut report) = (without_programs(""), Report::default());
-        Run::new(&sh, &[], Some(Instant::now())).suites(&[&SUITES[1]], &mut report);
+        Run::new(&sh, "--workspace", &[], Some(Instant::now())).suites(&[&SUITES[1]], &mut report);
         assert_eq!(report.to_string(), "── summary\nnot run  suite flux-full: no time left\n");
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 pub(super) struct Suite {
     pub(super) name: &'static str,
     pub(super) runner: Runner,
-    /// Tools in addition to [`TOOLS`].
+    /// Tools in addition to [`FLUX_TOOLS`] and [`TOOLS`].
     pub(super) tools: &'static [&'static str],
     /// How long it takes on two cores once its tools are there.
     pub(super) duration: Duration,
@@ -20,9 +20,10 @@ pub(super) enum Runner {
     FluxPolicies,
 }
 
-/// What the tests of `make test` use.
-pub(super) const TOOLS: &[&str] =
-    &["kustomize", "helm", "charts", "cilium", "kubectl", "flux-oracle", "crd-oracle", "machinery", "terraform-docs", "tofu"];
+/// What the suites of the GitOps tree use.
+pub(super) const FLUX_TOOLS: &[&str] = &["cargo-nextest", "kustomize", "helm", "charts", "kubectl"];
+/// What the others use in addition.
+pub(super) const TOOLS: &[&str] = &["cilium", "flux-oracle", "crd-oracle", "machinery", "terraform-docs", "tofu"];
 
 const fn suite(name: &'static str, runner: Runner, minutes: u64, tools: &'static [&'static str]) -> Suite {
     Suite { name, runner, tools, duration: Duration::from_mins(minutes) }
@@ -43,9 +44,9 @@ const CONTROL_PLANE: &[&str] = &[
 pub(super) const SUITES: &[Suite] = &[
     suite("main", Runner::Nextest("all() - {live} - {slow} - ({opentofu} - {smoke})"), 15, &[]),
     suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
-    suite("drain", Runner::Nextest("{live} & binary(drain)"), 1, &["etcd", "kube-apiserver"]),
+    suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
     suite("flux-live", Runner::FluxLive, 4, CONTROL_PLANE),
-    suite("flux-network", Runner::Nextest("{live}"), 1, &["network-oracle"]),
+    suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),
     suite("flux-policies", Runner::FluxPolicies, 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),
     suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 14, &[]),
     suite("environments", Runner::Nextest("{with_hashicorp_aws}"), 12, &[]),
@@ -53,6 +54,11 @@ pub(super) const SUITES: &[Suite] = &[
 ];
 
 impl Suite {
+    /// Whether it tests only the GitOps tree, and so needs no other crate than the plugin.
+    pub(super) fn is_for_flux(&self) -> bool {
+        self.name.starts_with("flux-")
+    }
+
     /// Returns nextest's filter for the tests of this suite, if it has Rust tests.
     pub(super) fn filter(&self) -> Option<String> {
         let own = self.own_filter()?;

@@ -6,6 +6,7 @@ mod charts;
 mod command;
 mod go;
 mod installed;
+mod unavailable;
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -21,6 +22,7 @@ use self::catalog::{Source, TOOLS, Tool};
 pub(crate) use self::command::run_quietly;
 use self::go::Module;
 pub(crate) use self::installed::{REQUIRED, find, require};
+pub(crate) use self::unavailable::Unavailable;
 
 /// The versions of `hashicorp/aws` that the modules accept.
 const HASHICORP_AWS: &str = "terraform/account/versions.tf";
@@ -176,7 +178,9 @@ impl<'s> Toolbox<'s> {
         sh.remove_path(&folder)?;
         let requirement = format!("aws = {{ source = \"hashicorp/aws\", version = \"{constraint}\" }}");
         sh.write_file(folder.join("main.tf"), format!("terraform {{\nrequired_providers {{\n{requirement}\n}}\n}}\n"))?;
-        run_quietly(cmd!(sh, "terraform -chdir={folder} init -no-color -input=false").env_remove("TF_DATA_DIR"))?;
+        let how = "`terraform init` could not download it, and `terraform-provider-aws` is not on PATH.";
+        run_quietly(cmd!(sh, "terraform -chdir={folder} init -no-color -input=false").env_remove("TF_DATA_DIR"))
+            .context(Unavailable(how.into()))?;
         let found = cmd!(sh, "find -L {folder}/.terraform -type f -name terraform-provider-aws*").read()?;
         Ok(found.lines().next().context("`terraform init` installed no program")?.into())
     }

@@ -34,7 +34,7 @@ macro_rules! go_get {
 
 /// The places of an attribute of `inferadb_cluster`, and of the same setting in `talconfig.yaml`.
 macro_rules! cluster_setting {
-    ($attribute:literal, $talconfig:literal) => {
+    ($attribute:literal, $talconfig:literal $(, $other:expr)?) => {
         &[
             Text("README.md", concat!(r"^ *", $attribute, r#" += "{version}""#)),
             Text("examples/**/*.tf", concat!(r"^ *", $attribute, r#" += "{version}""#)),
@@ -44,6 +44,7 @@ macro_rules! cluster_setting {
                 concat!("^variable \"", $attribute, r#"" \{\n(?: .*\n|\n)*?  default += "{version}""#),
             ),
             Key("talos/talconfig.yaml", $talconfig),
+            $($other,)?
         ]
     };
 }
@@ -66,7 +67,11 @@ pub(super) const COMPONENTS: &[Component] = &[
             GENERATE,
         ],
     ),
-    component("kubernetes", cluster_setting!("kubernetes_version", "kubernetesVersion"), &[GENERATE]),
+    component(
+        "kubernetes",
+        cluster_setting!("kubernetes_version", "kubernetesVersion", Key(".flux-inferadb.yaml", "schemas/kubernetes")),
+        &[GENERATE],
+    ),
     component(CLOUD_CONTROLLER_MANAGER, &[Text("provider/clouds/**/controller.rs", r#"^ *\({minor}, "{version}"\),"#)], &[]),
     component(
         "flux",

@@ -17,7 +17,10 @@ fn parse(text: &str) -> Page {
     let mut heading = String::new();
     for event in Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_YAML_STYLE_METADATA_BLOCKS) {
         match event {
-            Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => page.links.push(dest_url.into_string()),
+            Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => {
+                // The provider's pages also appear in registries, so they link to other files by URL.
+                page.links.push(dest_url.replace("https://github.com/inferadb/deploy/blob/main/", "/"));
+            }
             Event::Start(Tag::Heading { .. }) => heading.clear(),
             Event::Text(text) | Event::Code(text) => heading.push_str(&text),
             Event::End(TagEnd::Heading(_)) => {

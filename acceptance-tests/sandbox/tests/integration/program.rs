@@ -9,6 +9,8 @@ fn start(state: &Path, env: &[(&str, &Path)]) -> Child {
     let sandbox = Command::new(env!("CARGO_BIN_EXE_sandbox"))
         .arg("--state-dir")
         .arg(state)
+        // The program must start its own moto.
+        .env_remove("SANDBOX_MOTO_PORT")
         .envs(env.iter().copied())
         .stdin(Stdio::null())
         .stdout(Stdio::null())

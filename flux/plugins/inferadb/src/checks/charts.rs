@@ -1,6 +1,7 @@
 //! Rules `chart-value` and `chart-schema`, which compare the values of Helm releases with their chart.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use serde_json::Value;
@@ -47,7 +48,7 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
         // Charts from Git and version ranges have no fixed version to compare with.
         let Ok(ChartReference::Repository { name, version }) = chart_reference(subject.cluster, subject.object) else { continue };
         let title = format!("{name} {version}");
-        match charts.get(&name, &version) {
+        match charts.get(subject, &name, &version) {
             Ok(Some(chart)) => {
                 results.compared.insert(subject.object.id().to_string());
                 for path in chart.unknown_values(&subject.object.0["spec"]["values"]) {
@@ -70,16 +71,16 @@ fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
 
 struct ChartCache<'c> {
     charts: &'c Charts,
-    parsed: HashMap<(String, String), Option<Rc<Chart>>>,
+    parsed: HashMap<Vec<PathBuf>, Option<Rc<Chart>>>,
 }
 
 impl ChartCache<'_> {
-    fn get(&mut self, name: &str, version: &str) -> Result<Option<Rc<Chart>>> {
-        let key = (name.to_owned(), version.to_owned());
+    fn get(&mut self, subject: Subject<'_>, name: &str, version: &str) -> Result<Option<Rc<Chart>>> {
+        let key = self.charts.candidates(subject.cluster, subject.object, name, version)?;
         if let Some(chart) = self.parsed.get(&key) {
             return Ok(chart.clone());
         }
-        let chart = match self.charts.find(name, version, has_default_values)? {
+        let chart = match self.charts.find(&key, version, has_default_values)? {
             Some(files) => Some(Rc::new(Chart::parse(&files, &format!("{name} {version}"))?)),
             None => None,
         };

@@ -12,12 +12,13 @@ use crate::fleet::{Applier, Cluster};
 use crate::listing::with_tree;
 use crate::object::Object;
 use crate::output::{print, print_error, print_note, print_warning};
+use crate::schemas::SchemaFolder;
 use crate::tree::Tree;
 use crate::yaml;
 
 pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let releases = releases::renderer(&args.releases, &builder, RenderReleases::Auto, false)?;
+    let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Auto, false)?;
     // Formatted while other clusters are still being built.
     let format = |cluster: &Cluster| match args.output {
         BuildOutput::Yaml => format_documents(cluster),

@@ -6,17 +6,29 @@ use crate::error::{Error, Result};
 use crate::helm::{Charts, Helm, ReleaseRenderer, Settings, VERSION, is_api_version, is_version};
 use crate::installed::path_from_env;
 use crate::output::print_warning;
-use crate::schemas::SchemaFolder;
+use crate::schemas::{SchemaFolder, chart_pin};
 
 /// Returns the charts that are available on this machine.
-pub(super) fn local_charts(args: &ReleaseArgs) -> Charts {
-    Charts::new(&args.chart_location, SchemaFolder::of_user().map(|folder| folder.charts()).as_deref())
+pub(super) fn local_charts(args: &ReleaseArgs, folder: Option<SchemaFolder>) -> Charts {
+    let mut locations = args.chart_location.clone();
+    match folder {
+        Some(folder) if folder.is_downloaded() => Charts::new(
+            locations,
+            Some(Box::new(move |cluster, release| Some(folder.archive_of(&chart_pin(cluster, release).ok()?)))),
+        ),
+        folder => {
+            let charts = folder.map(|folder| folder.charts()).filter(|charts| charts.is_dir());
+            locations.extend(charts.map(|charts| charts.join("{{.Chart}}-{{.Version}}").display().to_string()));
+            Charts::new(locations, None)
+        }
+    }
 }
 
 /// Returns a renderer, or nothing if releases are not to be rendered. `decoys` renders each release a second time, with other
 /// secrets, to find out where secrets end up.
 pub(super) fn renderer(
     args: &ReleaseArgs,
+    folder: Option<SchemaFolder>,
     builder: &FleetBuilder<'_>,
     default: RenderReleases,
     decoys: bool,
@@ -48,7 +60,7 @@ pub(super) fn renderer(
     }
     Ok(Some(ReleaseRenderer::new(Settings {
         helm,
-        charts: local_charts(args),
+        charts: local_charts(args, folder),
         kube_version: kube_version.to_owned(),
         api_versions: args.api_versions.clone(),
         required: when == RenderReleases::Always,

@@ -112,8 +112,8 @@ fn download(client: &Client, folder: &SchemaFolder, pin: &Pin) -> Result<Option<
             let is_new = cached.is_none();
             let archive = if is_new { download_chart(client, pin)? } else { cached }.unwrap_or_default();
             let chart = unpack(&archive, &pin.title())?;
-            folder.put_archive(pin, &archive)?;
             if is_new {
+                folder.put_archive(pin, &archive)?;
                 downloaded();
             }
             // The values of releases decide which definitions a template has, so these are rendered in each run.
@@ -133,12 +133,12 @@ fn download(client: &Client, folder: &SchemaFolder, pin: &Pin) -> Result<Option<
 fn render(args: &SchemasArgs, builder: &FleetBuilder<'_>, tree: &Tree, folder: &SchemaFolder) -> Result<Vec<Cluster>> {
     let options = ReleaseArgs {
         releases: None,
-        chart_location: vec![folder.charts().join("{{.Chart}}-{{.Version}}").display().to_string()],
+        chart_location: Vec::new(),
         helm: args.helm.clone(),
         kube_version: args.kube_version.clone(),
         api_versions: Vec::new(),
     };
-    let renderer = releases::renderer(&options, builder, RenderReleases::Auto, false)?;
+    let renderer = releases::renderer(&options, Some(folder.clone()), builder, RenderReleases::Auto, false)?;
     Ok(builder.build_with(tree, &builder.select_clusters(tree, &args.clusters)?, renderer.as_ref(), |_| ())?.clusters)
 }
 

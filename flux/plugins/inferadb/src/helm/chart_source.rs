@@ -122,18 +122,20 @@ pub(super) fn find_chart(
         }
     };
     match chart_reference(cluster, release).map_err(Error::NotRendered)? {
-        ChartReference::Repository { name, version } => match charts.find(&name, &version, charts::can_render)? {
-            Some(chart) if options.values_files.is_empty() => Ok(chart),
-            Some(chart) => Ok(Arc::new(charts::with_values_files(&chart, &options)?)),
-            None => {
-                let paths: Vec<String> =
-                    charts.candidates(&name, &version).iter().map(|path| format!("`{}`", path.display())).collect();
-                let tried = if paths.is_empty() { String::new() } else { format!(" at {}", paths.join(", ")) };
-                Err(Error::NotRendered(format!(
-                    "its chart {name} {version} was not found{tried}. Run `flux inferadb schemas`, or set the location of its folder or archive with `--chart-location`."
-                )))
+        ChartReference::Repository { name, version } => {
+            let candidates = charts.candidates(cluster, release, &name, &version)?;
+            match charts.find(&candidates, &version, charts::can_render)? {
+                Some(chart) if options.values_files.is_empty() => Ok(chart),
+                Some(chart) => Ok(Arc::new(charts::with_values_files(&chart, &options)?)),
+                None => {
+                    let paths: Vec<String> = candidates.iter().map(|path| format!("`{}`", path.display())).collect();
+                    let tried = if paths.is_empty() { String::new() } else { format!(" at {}", paths.join(", ")) };
+                    Err(Error::NotRendered(format!(
+                        "its chart {name} {version} was not found{tried}. Run `flux inferadb schemas`, or set the location of its folder or archive with `--chart-location`."
+                    )))
+                }
             }
-        },
+        }
         ChartReference::Path { source, path } => {
             let artifact =
                 cluster.sources.artifact(&source, input.tree, input.source_overrides, artifacts).map_err(|error| match error {

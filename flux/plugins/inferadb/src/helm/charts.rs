@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::io::Read as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use flate2::read::GzDecoder;
@@ -11,48 +11,57 @@ use serde_json::Value;
 use super::go_value::{GoValue, map_from_json, merge};
 use super::names::check_chart;
 use crate::error::{Error, Result};
+use crate::fleet::Cluster;
+use crate::object::Object;
 use crate::tree::{Tree, join, join_secure};
 use crate::yaml;
 
 /// The maximum size of an unpacked chart.
 const MAX_BYTES: u64 = 100 << 20;
 
+/// Returns the downloaded archive for a release, which depends on where its chart comes from.
+type Downloads = Box<dyn Fn(&Cluster, &Object) -> Option<PathBuf> + Send + Sync>;
+
 /// The charts on this machine.
 pub(crate) struct Charts {
     /// Paths that contain `{{.Chart}}` and `{{.Version}}`.
     locations: Vec<String>,
+    downloads: Option<Downloads>,
     read: Mutex<HashMap<PathBuf, Option<Arc<Tree>>>>,
 }
 
 impl Charts {
-    /// Uses the given locations, and then the charts in a folder if it exists.
-    pub(crate) fn new(locations: &[String], folder: Option<&Path>) -> Self {
-        let mut locations = locations.to_vec();
-        let folder = folder.filter(|folder| folder.is_dir());
-        locations.extend(folder.map(|folder| folder.join("{{.Chart}}-{{.Version}}").display().to_string()));
-        Charts { locations, read: Mutex::default() }
+    /// Uses the given locations, and then the downloads.
+    pub(crate) fn new(locations: Vec<String>, downloads: Option<Downloads>) -> Self {
+        Charts { locations, downloads, read: Mutex::default() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.locations.is_empty()
+        self.locations.is_empty() && self.downloads.is_none()
     }
 
-    /// Returns the paths where a chart may be.
-    pub(super) fn candidates(&self, name: &str, version: &str) -> Vec<PathBuf> {
+    /// Returns the paths where the chart of a release may be.
+    pub(crate) fn candidates(&self, cluster: &Cluster, release: &Object, name: &str, version: &str) -> Result<Vec<PathBuf>> {
+        check_chart(name, version)?;
+        // Archives are named after the chart, without the folder in the registry.
+        let name = name.rsplit('/').next().unwrap_or(name);
         let paths = |location: &String| {
             let path = location.replace("{{.Chart}}", name).replace("{{.Version}}", version);
             [PathBuf::from(&path), PathBuf::from(format!("{path}.tgz"))]
         };
-        self.locations.iter().flat_map(paths).collect()
+        let downloaded = self.downloads.as_ref().and_then(|downloads| downloads(cluster, release));
+        Ok(self.locations.iter().flat_map(paths).chain(downloaded).collect())
     }
 
-    /// Returns the files of the first matching chart that `is_usable` accepts.
-    pub(crate) fn find(&self, name: &str, version: &str, is_usable: fn(&Tree, &str) -> bool) -> Result<Option<Arc<Tree>>> {
-        check_chart(name, version)?;
-        // Archives are named after the chart, without the folder in the registry.
-        let name = name.rsplit('/').next().unwrap_or(name);
-        for path in self.candidates(name, version) {
-            if let Some(chart) = self.read(path)?.filter(|chart| is_usable(chart, version)) {
+    /// Returns the files of the first of the `candidates` that `is_usable` accepts.
+    pub(crate) fn find(
+        &self,
+        candidates: &[PathBuf],
+        version: &str,
+        is_usable: fn(&Tree, &str) -> bool,
+    ) -> Result<Option<Arc<Tree>>> {
+        for path in candidates {
+            if let Some(chart) = self.read(path.clone())?.filter(|chart| is_usable(chart, version)) {
                 return Ok(Some(chart));
             }
         }

@@ -3,10 +3,9 @@
 //! | path | content |
 //! | --- | --- |
 //! | `pinned/KEY/`, `pinned/KEY.tgz` | the schemas and the chart of a pin. The folder appears last, and complete |
-//! | `charts/NAME-VERSION.tgz` | charts |
 //! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
 //!
-//! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds` and `crd-manifests`.
+//! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`, `crd-manifests` and `charts`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -24,6 +23,7 @@ const PINNED: &str = "pinned";
 const BUILT_IN: &str = "k8s";
 const DEFINITIONS: &str = "crd-manifests";
 
+#[derive(Clone)]
 pub(crate) struct SchemaFolder(pub(crate) PathBuf);
 
 /// The folders with the schemas of a cluster.
@@ -86,9 +86,7 @@ impl SchemaFolder {
     }
 
     pub(crate) fn put_archive(&self, pin: &Pin, archive: &[u8]) -> Result<()> {
-        write(&self.archive_of(pin), archive)?;
-        let name = pin.name.rsplit('/').next().unwrap_or_default();
-        write(&self.charts().join(format!("{name}-{}.tgz", pin.version)), archive)
+        write(&self.archive_of(pin), archive)
     }
 
     /// Adds schemas to a pin. Other fleets may have enabled other definitions of the same chart, so none are removed.
@@ -136,7 +134,7 @@ impl SchemaFolder {
         self.0.join(PINNED).join(pin.key())
     }
 
-    fn archive_of(&self, pin: &Pin) -> PathBuf {
+    pub(crate) fn archive_of(&self, pin: &Pin) -> PathBuf {
         self.0.join(PINNED).join(format!("{}.tgz", pin.key()))
     }
 }

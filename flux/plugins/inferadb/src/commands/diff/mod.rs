@@ -27,13 +27,14 @@ use crate::fleet::Cluster;
 use crate::network::Detail;
 use crate::output::{has_colors, print, print_error, print_warning};
 use crate::program::git;
+use crate::schemas::SchemaFolder;
 use crate::tree::Tree;
 use changes::ClusterChanges;
 use ignored_metadata::IgnoredMetadata;
 
 pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let releases = releases::renderer(&args.releases, &builder, RenderReleases::Never, true)?;
+    let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Never, true)?;
     let old_tree = read_revision(&builder.repository, &args.old)?;
     let new_tree = match &args.new {
         Some(revision) => read_revision(&builder.repository, revision)?,

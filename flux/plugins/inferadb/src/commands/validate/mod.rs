@@ -11,6 +11,7 @@ use crate::error::{Error, Result};
 use crate::escape::escape_line;
 use crate::fleet::Cluster;
 use crate::output::{has_colors, print, print_message};
+use crate::schemas::SchemaFolder;
 use crate::tree::Tree;
 
 pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
@@ -22,7 +23,7 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
     let tree = Tree::from_folder(&builder.repository)?;
     let rules = RuleSelection::new(args.strict, &args.skip_rule, &tree)?;
-    let releases = releases::renderer(&args.releases, &builder, RenderReleases::Never, false)?;
+    let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Never, false)?;
     let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
     clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
     let schemas = schemas::find(args, &tree, &clusters)?;
@@ -33,7 +34,7 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         tree: &tree,
         schemas: &schemas.clusters,
         has_missing_downloads: schemas.missing.is_some(),
-        charts: &releases::local_charts(&args.releases),
+        charts: &releases::local_charts(&args.releases, SchemaFolder::of_user()),
         require_schemas: args.require_schemas,
         external_objects: &builder.external_values.objects,
     });

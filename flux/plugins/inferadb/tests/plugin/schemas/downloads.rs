@@ -43,6 +43,25 @@ fn downloads_charts_with_their_definitions_once() {
 
 #[test]
 #[ignore = "needs kustomize"]
+fn a_chart_from_another_repository_replaces_none_with_its_name() {
+    let fleet = Fleet::new();
+    fleet.publish_in_index("widgets", "1.0.0", &[]);
+    let release = helm_release(STABLE, "1.0.0");
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    fleet.downloads(&[]);
+
+    let foreign = chart("widgets", "1.0.0", &[("values.yaml", "other: 1")]);
+    fleet.registry.push(DOCKER_HUB, "team/widgets", "1.0.0", &foreign);
+    fleet.repo.write("clusters/one/release.yaml", &release.replace(STABLE, "type: oci, url: 'oci://docker.io/team'"));
+    fleet.downloads(&[]);
+    fleet.validates(1, "`install` is not a value of chart widgets 1.0.0");
+
+    fleet.repo.write("clusters/one/release.yaml", &release);
+    fleet.validates(0, "0 findings, 0 waived\n");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
 fn each_cluster_uses_the_versions_that_it_pins() {
     let fleet = Fleet::new();
     fleet.add_cluster("two");
