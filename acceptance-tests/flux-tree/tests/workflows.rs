@@ -6,7 +6,8 @@ use serde_json::Value as Json;
 use crate::tree::{files, read, yaml};
 
 /// Commands that prepare a runner.
-const PREPARATIONS: [&str; 3] = ["sudo apt-get ", "gpg --batch --import ", "printenv "];
+const PREPARATIONS: [&str; 6] =
+    ["sudo apt-get ", "sudo chown ", "cargo install ", "terraform get ", "gpg --batch --import ", "printenv "];
 
 /// Returns each step of all workflows and actions, with its file.
 fn steps() -> Vec<(String, Json)> {
@@ -36,6 +37,7 @@ fn steps_run_existing_make_targets_and_scripts() {
     for (file, step) in steps().into_iter().filter(|(file, _)| file != "workflows/sign-image.yaml") {
         let Some(command) = step["run"].as_str() else { continue };
         assert!(!command.contains(['\n', ';']) && !command.contains("${{"), "{file}: move this into a script: {command}");
+        let command = command.trim_start_matches(r#"sudo --preserve-env env "PATH=$PATH" "#);
         match command.split(' ').collect::<Vec<_>>().as_slice() {
             ["make", target, ..] => assert!(makefile.contains(&format!("\n{target}:")), "{file}: {command}"),
             ["cargo", "xtask", ..] => {}

@@ -88,7 +88,7 @@ pub(crate) struct ClusterModel {
     /// v1.11 or earlier also accept JSON patches (RFC 6902). Unknown fields are an error.
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
-    /// Whether to store `kubeconfig` and `talosconfig` in the state. Defaults to `false`.
+    /// Whether to store `kubeconfig` and `talosconfig` in the state.
     #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
     /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles.

@@ -259,6 +259,9 @@ fn patches_have_the_same_result_as_in_talos() {
 #[ignore = "needs Talos' Go library"]
 fn random_patches_have_the_same_result_as_in_talos() {
     const CASES: u64 = 1500;
+    // Open bugs. 224: admission plugins without a name are merged differently. 922: the library appends an endpoint without a
+    // scheme to the existing one, and the result is no URL.
+    const KNOWN_DIFFERENCES: [u64; 2] = [224, 922];
     let mut different = Vec::new();
     for mut machinery in Machinery::all() {
         let fields = Fields::new(machinery.minor());
@@ -268,6 +271,12 @@ fn random_patches_have_the_same_result_as_in_talos() {
             let mut random = Random::new(seed);
             let patches = [fields.patch(&mut random), fields.patch(&mut random)];
             match compare(&mut machinery, &config, &[&patches[0], &patches[1]]) {
+                outcome if KNOWN_DIFFERENCES.contains(&seed) => {
+                    assert!(
+                        matches!(outcome, Outcome::Different(_) | Outcome::OnlyWeReject(_)),
+                        "remove seed {seed} from the list"
+                    );
+                }
                 Outcome::Same => counts[0] += 1,
                 Outcome::BothReject => counts[1] += 1,
                 Outcome::LibraryFails => counts[2] += 1,

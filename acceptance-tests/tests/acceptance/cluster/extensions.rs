@@ -155,7 +155,7 @@ async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
     creates_and_imports(kind, true).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_an_upload_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let configuration = small(&world, 0, &["siderolabs/iscsi-tools"]);
@@ -215,7 +215,7 @@ async fn replaces_and_deletes_disabled_images(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn installs_no_node_again_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let three = |extensions: &[&str]| small(&world, 0, extensions).with_cluster(|it| it.control_plane = 3);

@@ -14,7 +14,7 @@ use crate::harness::assertions;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_a_group_after_kills(kind: Kind) {
     let world = World::start().await;
     let (without, with) = (cluster(&world, &[]), cluster(&world, &[&pool("spot", &["count = 1", ONE_ZONE, "spot {}"])]));

@@ -129,7 +129,7 @@ async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_the_issuer_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, ""));

@@ -135,7 +135,7 @@ async fn resumes_an_update_after_the_provider_was_killed(kind: Kind) {
     resumes_an_update_after_a_kill(kind, Cloud::Aws).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn resumes_an_update_on_docker_after_the_provider_was_killed(kind: Kind) {
     resumes_an_update_after_a_kill(kind, Cloud::Docker).await;
 }

@@ -117,7 +117,7 @@ async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     const POINTS: usize = 6;
     let world = World::start().await;

@@ -140,7 +140,7 @@ fn different_requests(calls: &[Call]) -> Vec<Matcher> {
     matchers
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_after_kills_while_control_plane_nodes_leave(kind: Kind) {
     kill_while_shrinking(kind, Vec::new(), 3).await;
 }

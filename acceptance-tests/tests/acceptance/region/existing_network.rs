@@ -172,7 +172,7 @@ print(json.dumps({balancer["Scheme"]: [zone["SubnetId"] for zone in zones(balanc
     assert_eq!(world.inventory().await.0, before.0);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_killed_apply_resumes_in_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;

@@ -108,7 +108,7 @@ async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_killed_apply_resumes_in_a_private_region(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &region(&world, "zones = [\"us-east-1a\", \"us-east-1b\"]"));

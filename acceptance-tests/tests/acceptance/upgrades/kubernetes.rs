@@ -139,7 +139,7 @@ async fn kill_after(world: &World, workspace: &Workspace, configs: u32) {
     world.ledger().clear();
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();

@@ -63,7 +63,7 @@ fn one_at_a_time(calls: &[Call]) {
     assert!(steps.chunks(2).all(|pair| pair == ["POST /containers/stop", "POST /containers/start"]), "{steps:?}");
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let before = before.with_cluster(|it| it.workers = 1);

@@ -24,17 +24,19 @@ fn does_not_modify_the_checkout() {
 #[ignore = "needs kustomize"]
 fn renders_equal_folders_once() {
     let cached = |repo: &Repo| std::fs::read_dir(repo.cache()).unwrap().count();
+    // Otherwise the cache also has the version of helm, if that is installed.
+    let options = ["--releases", "never"];
     let repo = Repo::new(&[("apps/a.yaml", &config_map("a", "{x: y}"))]);
     for cluster in ["one", "two", "three"] {
         repo.write(&format!("clusters/{cluster}/all.yaml"), &flux("apps", "./apps", ""));
     }
-    repo.build(&[]);
+    repo.build(&options);
     // Three roots, one `apps`, and the version of kustomize.
     assert_eq!(cached(&repo), 5);
-    repo.build(&[]);
+    repo.build(&options);
     assert_eq!(cached(&repo), 5);
     repo.write("apps/a.yaml", &config_map("a", "{x: z}"));
-    let built = repo.build(&[]);
+    let built = repo.build(&options);
     assert_eq!(cached(&repo), 6);
     assert_eq!(object(kustomization(&built, "two", "apps"), "ConfigMap", "a")["data"]["x"], "z");
 }
