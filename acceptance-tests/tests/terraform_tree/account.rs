@@ -14,7 +14,7 @@ async fn fail_and_recover(tree: &Tree) {
     // The other resources would only add waiting.
     tree.apply(ACCOUNT, &["-target=module.state_backend.aws_s3_bucket.this"]).await.fails().says(&["AccessDenied"]);
     tree.sandbox.ledger().withdraw(denial);
-    tree.plan(ACCOUNT, &[]).await.fails().says(&["Instance cannot be destroyed"]);
+    tree.plan(ACCOUNT, &[]).await.fails().says(&["cannot be destroyed", "aws_s3_bucket.this"]);
 
     let documented = commands(&read("terraform/account/README.md"));
     let untaint = documented.iter().find(|command| command.starts_with("terraform untaint ")).expect("the README has no remedy");
