@@ -42,15 +42,15 @@ const CONTROL_PLANE: &[&str] = &[
 
 /// The first is that of `make test`. `make test-all` runs all of them in this order.
 pub(super) const SUITES: &[Suite] = &[
-    suite("main", Runner::Nextest("all() - {live} - {slow} - ({opentofu} - {smoke})"), 15, &[]),
+    suite("main", Runner::Nextest("all() - {live} - {slow} - ({opentofu} - {smoke})"), 20, &[]),
     suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
     suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
     suite("flux-live", Runner::FluxLive, 4, CONTROL_PLANE),
     suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),
     suite("flux-policies", Runner::FluxPolicies, 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),
-    suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 14, &[]),
-    suite("environments", Runner::Nextest("{with_hashicorp_aws}"), 12, &[]),
-    suite("slow", Runner::Nextest("all()"), 25, &[]),
+    suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 17, &[]),
+    suite("environments", Runner::Nextest("{with_hashicorp_aws}"), 15, &[]),
+    suite("slow", Runner::Nextest("all()"), 35, &[]),
 ];
 
 impl Suite {
