@@ -5,9 +5,10 @@ use std::ops::Range;
 use anyhow::{Context as _, Result, ensure};
 use regex_lite::Regex;
 use semver::Version;
-use xshell::{Shell, cmd};
+use xshell::Shell;
 
 use super::yaml;
+use crate::workspace;
 
 const VERSION: &str = r"v?\d+\.\d+\.\d+(?:-[0-9A-Za-z.-]+)?";
 
@@ -36,8 +37,7 @@ impl Place<'_> {
             Self::Key(glob, _) | Self::Text(glob, _) => vec![format!(":(glob){glob}")],
             Self::Image(_) => vec![":(glob)flux/**/*.yaml".to_owned(), ":(exclude)flux/plugins".to_owned()],
         };
-        let listed = cmd!(shell, "git ls-files -z --cached --others --exclude-standard -- {pathspecs...}").read()?;
-        Ok(listed.split_terminator('\0').filter(|file| shell.path_exists(file)).map(str::to_owned).collect())
+        workspace::files(shell, &pathspecs.iter().map(String::as_str).collect::<Vec<_>>())
     }
 
     pub(super) fn describe(&self, version: &Version) -> String {
