@@ -84,12 +84,12 @@ pub(super) const COMPONENTS: &[Component] = &[
     component("flux_operator", &[Key("flux/infrastructure/base/sources/flux-operator.yaml", SOURCE_TAG)], &[]),
     component(
         "kustomize",
-        &[Text("flux/plugins/inferadb/src/**/kustomize.rs", r#"const VERSION: &str = "{version}""#)],
+        &[Text("flux/plugins/inferadb/offline/src/**/kustomize.rs", r#"const VERSION: &str = "{version}""#)],
         &[go_get!("kustomize", "sigs.k8s.io/kustomize/kustomize/v5"), PLUGIN_TESTS],
     ),
     component(
         "helm",
-        &[Text("flux/plugins/inferadb/src/helm/template.rs", r#"const VERSION: &str = "{version}""#)],
+        &[Text("flux/plugins/inferadb/offline/src/helm/template.rs", r#"const VERSION: &str = "{version}""#)],
         &[go_get!("helm", "helm.sh/helm/v4"), PLUGIN_TESTS],
     ),
     component(

@@ -235,8 +235,8 @@ fn patches_merge_lists_like_flux() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn merged_lists_are_those_of_kustomize() {
-    let checked_in = include_str!("../../../src/render/merged_lists.json");
-    let command = "`.build/bin/flux-oracle merged-lists > flux/plugins/inferadb/src/render/merged_lists.json`";
+    let checked_in = include_str!("../../../offline/src/render/merged_lists.json");
+    let command = "`.build/bin/flux-oracle merged-lists > flux/plugins/inferadb/offline/src/render/merged_lists.json`";
     assert!(run(ORACLE, &["merged-lists"], "") == checked_in, "the file is out of date: run {command}");
 }
 

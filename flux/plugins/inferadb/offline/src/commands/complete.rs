@@ -24,7 +24,7 @@ const FOLDERS: u8 = 16;
 type Candidates = Vec<(String, String)>;
 
 /// Returns the completion of the last word.
-pub(crate) fn complete(program: &Command, words: &[String], with_descriptions: bool) -> String {
+pub fn complete(program: &Command, words: &[String], with_descriptions: bool) -> String {
     let (candidates, directive) = complete_word(program, words);
     let mut out = String::new();
     for (candidate, description) in candidates {

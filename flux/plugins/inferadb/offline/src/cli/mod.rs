@@ -6,24 +6,16 @@ mod shared;
 
 use std::path::PathBuf;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, Subcommand, ValueEnum};
 
 pub(crate) use new_region::{NewRegionArgs, Provider};
 pub(crate) use schemas::SchemasArgs;
 pub(crate) use shared::{KUBERNETES_VERSION, ReleaseArgs, RenderArgs, RenderReleases, RepositoryArgs};
 
-/// Build, check and compare the clusters of a Flux repository offline, as Flux 2.9 does.
-///
-/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails, 3 if `schemas` cannot reach a server.
-#[derive(Debug, Parser)]
-#[command(name = "flux-inferadb", bin_name = "flux inferadb", version, max_term_width = 120)]
-pub(crate) struct Cli {
-    #[command(subcommand)]
-    pub(crate) command: Command,
-}
-
+/// The offline commands.
+#[expect(missing_docs, reason = "the help of each command is on its arguments")]
 #[derive(Debug, Subcommand)]
-pub(crate) enum Command {
+pub enum Command {
     Build(BuildArgs),
     Graph(GraphArgs),
     Diff(DiffArgs),
@@ -45,7 +37,7 @@ pub(crate) enum Command {
 
   # Print all clusters as JSON, and read Secrets that are not in Git from a file
   flux inferadb build --vars flux/bootstrap.yaml --output json")]
-pub(crate) struct BuildArgs {
+pub struct BuildArgs {
     /// Clusters to build [default: all]
     #[arg(value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
@@ -76,7 +68,7 @@ pub(crate) enum BuildOutput {
 
   # Draw the graph of one cluster
   flux inferadb graph staging-nyc1 --output svg > graph.svg")]
-pub(crate) struct GraphArgs {
+pub struct GraphArgs {
     /// Clusters to show [default: all]
     #[arg(value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
@@ -110,7 +102,7 @@ pub(crate) enum GraphOutput {
 
   # Compare two revisions, as a comment for a pull request
   flux inferadb diff main HEAD --output markdown")]
-pub(crate) struct DiffArgs {
+pub struct DiffArgs {
     /// Old revision: a commit, branch or tag
     #[arg(value_name = "REVISION")]
     pub(crate) old: String,
@@ -157,7 +149,7 @@ pub(crate) enum DiffOutput {
 
   # List the rules
   flux inferadb validate --rules")]
-pub(crate) struct ValidateArgs {
+pub struct ValidateArgs {
     /// Clusters to check [default: all]. Unused variables are only reported if all clusters are checked
     #[arg(value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
@@ -206,7 +198,7 @@ pub(crate) enum ValidateOutput {
 ///
 /// Prints a fix for each problem. The exit code is 1 if something is missing that the other commands need.
 #[derive(Args, Debug)]
-pub(crate) struct DoctorArgs {
+pub struct DoctorArgs {
     #[command(flatten)]
     pub(crate) render: RenderArgs,
 }

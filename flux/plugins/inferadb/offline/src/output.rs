@@ -8,7 +8,7 @@ use crate::escape::escape_lines;
 static IS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
 
 /// Prints a result. If the reader has closed the pipe, it does not need the rest.
-pub(crate) fn print(text: &str) {
+pub fn print(text: &str) {
     let mut out = std::io::stdout().lock();
     let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
     if let Err(error) = written
@@ -20,28 +20,32 @@ pub(crate) fn print(text: &str) {
 }
 
 /// Whether a result could not be written.
-pub(crate) fn is_incomplete() -> bool {
+pub fn is_incomplete() -> bool {
     IS_INCOMPLETE.load(Ordering::Relaxed)
 }
 
-pub(crate) fn print_error(message: &str) {
+/// Prints why a command fails.
+pub fn print_error(message: &str) {
     print_message(&format!("error: {message}"));
 }
 
-pub(crate) fn print_warning(message: &str) {
+/// Prints a problem that does not stop the command.
+pub fn print_warning(message: &str) {
     print_message(&format!("warning: {message}"));
 }
 
-pub(crate) fn print_note(message: &str) {
+/// Prints a fact that is not part of the result.
+pub fn print_note(message: &str) {
     print_message(&format!("note: {message}"));
 }
 
-pub(crate) fn print_message(message: &str) {
+/// Prints to standard error, with control characters escaped.
+pub fn print_message(message: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{}", escape_lines(message));
 }
 
 /// Whether results may contain colors.
-pub(crate) fn has_colors() -> bool {
+pub fn has_colors() -> bool {
     let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     std::io::stdout().is_terminal() && !is_dumb && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }

@@ -15,7 +15,7 @@ use super::RepositoryArgs;
 
   # Show the changes first
   flux inferadb new-region lon1 --provider aws --env staging --dry-run")]
-pub(crate) struct NewRegionArgs {
+pub struct NewRegionArgs {
     /// Name of the region, such as `lon1`. It becomes part of the names of new cloud resources
     pub(crate) name: String,
     /// Cloud provider that has a template in terraform/regions/_template

@@ -260,7 +260,7 @@ mod tests {
 
     #[test]
     fn known_regions_match_the_documentation_of_the_provider() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/index.md")).unwrap();
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../docs/index.md")).unwrap();
         for KnownRegion { name, provider_region, .. } in KNOWN_REGIONS {
             assert!(page.contains(&format!("| `{name}` | `{provider_region}` |")), "{name}");
         }

@@ -14,17 +14,19 @@ mod validate;
 use std::process::ExitCode;
 
 use crate::cli::Command;
-use crate::error::Result;
-pub(crate) use complete::complete;
+use crate::{output, program};
+pub use complete::complete;
 
 /// How a command ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Status {
+pub enum Status {
+    /// The command worked.
     Success,
     /// The command worked, and found problems or, with `diff --exit-code`, changes.
     Findings,
+    /// The command could not do its work.
     Failure,
-    /// `schemas` cannot reach a server.
+    /// A server cannot be reached.
     Unreachable,
 }
 
@@ -39,8 +41,10 @@ impl From<Status> for ExitCode {
     }
 }
 
-pub(crate) fn run(command: &Command) -> Result<Status> {
-    match command {
+/// Runs a command, and prints its error if it fails.
+pub fn run(command: &Command) -> Status {
+    program::handle_signals();
+    let result = match command {
         Command::Build(args) => build::run(args),
         Command::Graph(args) => graph::run(args),
         Command::Diff(args) => diff::run(args),
@@ -48,5 +52,9 @@ pub(crate) fn run(command: &Command) -> Result<Status> {
         Command::Schemas(args) => schemas::run(args),
         Command::Doctor(args) => doctor::run(args),
         Command::NewRegion(args) => new_region::run(args),
-    }
+    };
+    result.unwrap_or_else(|error| {
+        output::print_error(&error.to_string());
+        Status::Failure
+    })
 }

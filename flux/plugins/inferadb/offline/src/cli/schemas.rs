@@ -20,7 +20,7 @@ use super::RenderArgs;
 
   # Download the charts of one registry from a mirror
   flux inferadb schemas --mirror https://ghcr.io/v2/=https://harbor.example.com/v2/ghcr/")]
-pub(crate) struct SchemasArgs {
+pub struct SchemasArgs {
     /// Clusters to download the schemas for [default: all]
     #[arg(value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,

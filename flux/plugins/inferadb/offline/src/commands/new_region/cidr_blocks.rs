@@ -117,18 +117,19 @@ fn find_overlap(blocks: &CidrBlocks, used: &[UsedCidrBlock]) -> Option<RegionErr
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser as _;
+    use clap::{Args as _, FromArgMatches as _};
 
     use super::*;
-    use crate::cli::{Cli, Command};
 
     fn used(blocks: &[&str]) -> Vec<UsedCidrBlock> {
         blocks.iter().map(|block| UsedCidrBlock { block: block.parse().unwrap(), owner: "used elsewhere".to_owned() }).collect()
     }
 
     fn choose_with(options: &[&str], used: &[UsedCidrBlock]) -> Result<String> {
-        let command = ["flux-inferadb", "new-region", "lon1", "--provider=aws", "--env=staging"];
-        let Command::NewRegion(args) = Cli::parse_from(command.iter().chain(options)).command else { unreachable!() };
+        let command = ["new-region", "lon1", "--provider=aws", "--env=staging"];
+        let matches =
+            NewRegionArgs::augment_args(clap::Command::new("new-region")).get_matches_from(command.iter().chain(options));
+        let args = NewRegionArgs::from_arg_matches(&matches).unwrap();
         choose(&args, used).map(|blocks| format!("{} {} {}", blocks.network, blocks.pods, blocks.services))
     }
 
