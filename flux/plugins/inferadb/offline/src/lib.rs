@@ -46,6 +46,7 @@ mod sops;
 mod source_ignore;
 mod sources;
 mod tree;
+mod unreached;
 mod variables;
 mod yaml;
 

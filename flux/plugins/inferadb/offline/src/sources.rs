@@ -161,6 +161,17 @@ impl Sources {
         self.specs.get(source)
     }
 
+    /// Returns the folder of the repository that the root's artifact contains.
+    pub(crate) fn root_folder(&self) -> &str {
+        &self.root_folder
+    }
+
+    /// Whether a source is this repository, in any revision.
+    pub(crate) fn has_own_url(&self, source: &str) -> bool {
+        let url = |source: &str| self.specs.get(source)?["url"].as_str();
+        source == self.root_source || url(source).zip(url(&self.root_source)).is_some_and(|(url, root)| is_same_url(url, root))
+    }
+
     /// Whether an ArtifactGenerator creates a source.
     pub(crate) fn is_generated(&self, source: &str) -> bool {
         self.generators_of(source).next().is_some()
@@ -238,11 +249,8 @@ impl Sources {
     /// Describes why a source has no artifact here.
     fn not_available(&self, source: &str) -> Error {
         let Some(spec) = self.specs.get(source) else { return Error::NoSource(source.to_owned()) };
-        let root = self.specs.get(&self.root_source);
         let what = match spec["url"].as_str() {
-            Some(url) if root.and_then(|root| root["url"].as_str()).is_some_and(|root| is_same_url(url, root)) => {
-                "another revision of this repository".to_owned()
-            }
+            Some(_) if self.has_own_url(source) => "another revision of this repository".to_owned(),
             Some(url) => format!("`{url}`"),
             None => "not in this repository".to_owned(),
         };

@@ -1,6 +1,6 @@
 //! `flux inferadb doctor`.
 
-use crate::repo::Repo;
+use crate::repo::{APPS, Repo};
 
 const CONFIG_MAP: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
 const INSTANCE: &str = "# Flux\napiVersion: fluxcd.controlplane.io/v1\nkind: FluxInstance\nmetadata: {name: flux, namespace: flux-system}\nspec: {sync: {kind: GitRepository, path: clusters/one}}\n";
@@ -50,4 +50,18 @@ fn prints_a_fix_for_each_problem() {
     let empty = Repo::new(&[("a", "")]);
     empty.commit();
     assert!(empty.run(&["doctor"]).out.contains("problem:  there are no clusters\n          "));
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn names_kustomizations_that_no_cluster_includes() {
+    let repo = Repo::new(&[("clusters/one/flux.yaml", INSTANCE), ("by-hand/sync.yaml", APPS), ("apps/a.yaml", CONFIG_MAP)]);
+    let warning = "warning:  no cluster includes Kustomization flux-system/apps (by-hand/sync.yaml:1), so up to 2 files are not checked\n          Move the file";
+    let ran = repo.run(&["doctor"]);
+    assert!(ran.code == 0 && ran.out.contains(warning), "{ran:?}");
+    // Also if the build fails for another reason.
+    for more in ["", ", missing.yaml"] {
+        repo.write("clusters/one/kustomization.yaml", &format!("resources: [flux.yaml, ../../by-hand/sync.yaml{more}]\n"));
+        assert!(!repo.run(&["doctor"]).out.contains("no cluster includes"), "{more}");
+    }
 }

@@ -6,14 +6,14 @@ use crate::tree::Tree;
 use crate::yaml::{self, Node};
 
 /// A YAML file with its documents.
-pub(super) struct File {
-    pub(super) path: String,
-    pub(super) nodes: Vec<Node>,
-    pub(super) objects: Vec<Object>,
+pub(crate) struct File {
+    pub(crate) path: String,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) objects: Vec<Object>,
 }
 
 /// Reads the manifests whose path and text pass `is_relevant`. Leaves out files that cannot be read, which the build reports.
-pub(super) fn read(tree: &Tree, is_relevant: impl Fn(&str, &str) -> bool + Sync) -> Vec<File> {
+pub(crate) fn read(tree: &Tree, is_relevant: impl Fn(&str, &str) -> bool + Sync) -> Vec<File> {
     let paths: Vec<&str> = tree.files_below("").into_iter().filter(|path| is_manifest(path)).collect();
     let read = |path: &&str| {
         let text = tree.text(path).ok().filter(|text| is_relevant(path, text))?;
@@ -30,6 +30,6 @@ pub(super) fn is_manifest(path: &str) -> bool {
 }
 
 /// Whether a text may contain a Flux Kustomization. CustomResourceDefinitions mention the group, but not as an API version.
-pub(super) fn mentions_kustomization(text: &str) -> bool {
+pub(crate) fn mentions_kustomization(text: &str) -> bool {
     text.contains("kustomize.toolkit.fluxcd.io/v1")
 }

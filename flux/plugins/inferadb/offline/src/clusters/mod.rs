@@ -6,7 +6,7 @@
 mod bootstrap;
 mod instance;
 mod layout;
-mod manifests;
+pub(crate) mod manifests;
 mod names;
 mod references;
 mod sync;

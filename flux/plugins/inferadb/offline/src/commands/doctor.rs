@@ -10,12 +10,15 @@ use crate::cache::Cache;
 use crate::cli::{DoctorArgs, RenderArgs};
 use crate::clusters::{self, Definition, UnbuiltCluster};
 use crate::error::Result;
+use crate::escape::escape_line;
+use crate::fleet::{Cluster, namespaced_name};
 use crate::helm::{self, Helm};
 use crate::installed::{find_on_path, path_from_env};
 use crate::output::print;
 use crate::render::{Kustomize, VERSION};
 use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
 use crate::tree::Tree;
+use crate::unreached::{self, Unreached};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -49,7 +52,11 @@ pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
     let repository = find_repository(&args.repository)?;
     let mut checks = vec![check_git(), check_kustomize(args, &repository), check_helm(&repository), check_flux(), check_plugin()];
     checks.extend(check_clusters(args, &repository));
-    checks.push(check_schemas(args, &repository));
+    let fleet = build(args, &repository);
+    if let Ok((tree, clusters)) = &fleet {
+        checks.extend(check_coverage(args, tree, clusters));
+    }
+    checks.push(check_schemas(fleet));
     let mut out = String::new();
     for check in &checks {
         let state = match check.state {
@@ -156,7 +163,29 @@ fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
     clusters.iter().map(check).collect()
 }
 
-fn check_schemas(args: &RenderArgs, repository: &Path) -> Check {
+fn build(args: &RenderArgs, repository: &Path) -> Result<(Tree, Vec<Cluster>)> {
+    let tree = Tree::from_folder(repository)?;
+    let clusters = FleetBuilder::new(args)?.build(&tree, &[], None)?;
+    Ok((tree, clusters))
+}
+
+/// Names the Kustomizations that the other commands do not see.
+fn check_coverage(args: &RenderArgs, tree: &Tree, clusters: &[Cluster]) -> Vec<Check> {
+    let chosen = &args.repository.cluster_folders;
+    let who = if chosen.is_empty() { "no cluster" } else { "no cluster in `--clusters`" };
+    let check = |one: &Unreached| {
+        let (name, location) = (namespaced_name(&one.object), &one.location);
+        let files = one.files(tree).len();
+        let description = format!(
+            "{who} includes Kustomization {name} ({}:{}), so up to {files} files are not checked",
+            location.file, location.line
+        );
+        warn(escape_line(&description), unreached::ADVICE)
+    };
+    unreached::find(tree, clusters).iter().map(check).collect()
+}
+
+fn check_schemas(fleet: Result<(Tree, Vec<Cluster>)>) -> Check {
     let fix = "flux inferadb schemas";
     let has_schemas =
         |folder: &SchemaFolder| folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default();
@@ -167,9 +196,8 @@ fn check_schemas(args: &RenderArgs, repository: &Path) -> Check {
         return ok(format!("schemas of unknown versions ({})", folder.0.display()));
     }
     let missing = || -> Result<BTreeSet<String>> {
-        let tree = Tree::from_folder(repository)?;
+        let (tree, clusters) = fleet?;
         let settings = Settings::read(&tree, None)?;
-        let clusters = FleetBuilder::new(args)?.build(&tree, &[], None)?;
         let pins: Vec<Pin> = clusters.iter().flat_map(|cluster| pins_of(cluster, &settings)).collect();
         Ok(pins.iter().filter(|pin| !folder.has(pin)).map(Pin::title).collect())
     };

@@ -250,7 +250,7 @@ pub(crate) fn source_id(kustomization: &Object) -> ObjectId {
 }
 
 /// Returns `KIND/NAMESPACE/NAME` of the source of a Kustomization.
-fn source_of(kustomization: &Object) -> String {
+pub(crate) fn source_of(kustomization: &Object) -> String {
     source_name(&kustomization.0["spec"]["sourceRef"], kustomization.namespace())
 }
 

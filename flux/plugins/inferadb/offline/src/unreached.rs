@@ -1,0 +1,105 @@
+//! Flux Kustomizations in the repository that no cluster includes. They are forgotten, or applied by hand. Either way, nothing
+//! builds them.
+
+use std::collections::BTreeSet;
+
+use crate::clusters::manifests::{self, mentions_kustomization};
+use crate::fleet::{Applier, Cluster, source_of};
+use crate::location::Location;
+use crate::object::Object;
+use crate::render::KUSTOMIZATION_FILE_NAMES;
+use crate::tree::{Tree, join, join_secure, parent_of};
+use crate::yaml;
+
+/// The next step for such a Kustomization.
+pub(crate) const ADVICE: &str =
+    "Move the file into a cluster's folder, or add it to `resources` in a `kustomization.yaml` that a cluster includes.";
+
+/// A Flux Kustomization that no cluster includes.
+pub(crate) struct Unreached {
+    pub(crate) location: Location,
+    /// As it is in the file.
+    pub(crate) object: Object,
+}
+
+impl Unreached {
+    /// Returns its own file, and those that it would read if its source is this repository.
+    pub(crate) fn files(&self, tree: &Tree) -> BTreeSet<String> {
+        let mut files = BTreeSet::from([self.location.file.clone()]);
+        files.extend(files_at(tree, path_of(&self.object)));
+        files
+    }
+}
+
+/// Finds the Kustomizations that none of the clusters includes, sorted by location.
+pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
+    let mut read: BTreeSet<&str> = clusters.iter().map(|cluster| cluster.location.file.as_str()).collect();
+    read.extend(clusters.iter().flat_map(Cluster::appliers).flat_map(|applier| &applier.files).map(String::as_str));
+    let mut unreached = Vec::new();
+    for file in manifests::read(tree, |path, text| !read.contains(path) && mentions_kustomization(text)) {
+        let documents = file.nodes.iter().zip(file.objects).filter(|(_, object)| is_complete_kustomization(object));
+        unreached.extend(
+            documents.map(|(node, object)| Unreached { location: Location { file: file.path.clone(), line: node.line }, object }),
+        );
+    }
+    // The files of what was not built are unknown, so its references are followed instead.
+    let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
+    while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {
+        let files = files_at(tree, path);
+        let reached = unreached.extract_if(.., |one| files.contains(&one.location.file));
+        paths.extend(reached.map(|one| path_of(&one.object)).filter(|path| !path.is_empty()));
+    }
+    unreached
+}
+
+/// Patches have the same kind, but rarely a source.
+fn is_complete_kustomization(object: &Object) -> bool {
+    object.is_flux_kustomization() && object.0["spec"]["sourceRef"]["name"].is_string()
+}
+
+fn path_of(kustomization: &Object) -> String {
+    join_secure(kustomization.0["spec"]["path"].as_str().unwrap_or_default())
+}
+
+/// Returns the paths in this repository that a cluster includes, but that were not built.
+fn unbuilt_paths(cluster: &Cluster) -> Vec<String> {
+    let is_foreign = |applier: &Applier| applier.is_skipped() && !cluster.sources.has_own_url(&source_of(&applier.object));
+    let mut paths = Vec::new();
+    for applier in cluster.kustomizations.iter().filter(|applier| !applier.is_resource_set()) {
+        if applier.outcome.is_err() && !is_foreign(applier) {
+            let (folder, path) = (cluster.sources.root_folder(), path_of(&applier.object));
+            // An error with the path `./` would hide everything.
+            paths.extend(join(folder, &path).filter(|path| !path.is_empty() || applier.parent.is_none()));
+        }
+        if applier.spec()["kubeConfig"].is_object() {
+            let children = applier.objects().iter().filter(|object| object.is_flux_kustomization());
+            paths.extend(children.map(path_of).filter(|path| !path.is_empty()));
+        }
+    }
+    paths
+}
+
+/// Returns the files that the build of a folder may read, without running kustomize.
+fn files_at(tree: &Tree, folder: String) -> BTreeSet<String> {
+    let (mut files, mut seen, mut pending) = (BTreeSet::new(), BTreeSet::new(), vec![folder]);
+    while let Some(path) = pending.pop() {
+        if tree.has_file(&path) {
+            files.insert(path);
+            continue;
+        }
+        if !seen.insert(path.clone()) {
+            continue;
+        }
+        let own = KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(&path, name)).find(|file| tree.has_file(file));
+        let below = tree.files_below(&path);
+        files.extend(below.iter().map(|file| (*file).to_owned()));
+        let is_kustomization = |file: &&str| KUSTOMIZATION_FILE_NAMES.contains(&file.rsplit('/').next().unwrap_or_default());
+        for file in below.into_iter().filter(is_kustomization).filter(|file| own.as_deref().is_none_or(|own| own == *file)) {
+            let Some(node) = tree.text(file).ok().and_then(|text| yaml::parse_one(&text).ok()) else { continue };
+            let lists = ["resources", "components", "bases"].into_iter().filter_map(|field| node.at(&[field]));
+            let references = lists.flat_map(yaml::Node::items).filter_map(yaml::Node::text);
+            pending.extend(references.filter_map(|reference| join(parent_of(file), reference)));
+        }
+    }
+    files
+}
