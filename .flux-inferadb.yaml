@@ -1,5 +1,7 @@
 # Settings of `flux inferadb` for this repository: docs/flux-plugin.md
 strict: true
+vars:
+  - flux/bootstrap.yaml
 schemas:
   kubernetes: 1.36.8
   crds:

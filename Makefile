@@ -13,7 +13,7 @@ TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
 PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --
 # Options of the plugin that also render the charts of Go modules.
-RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}}'
+RENDER := --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}}'
 
 help: ## List these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
@@ -78,7 +78,7 @@ sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cd
 
 scan: ## Scan the repository and the images in flux/ for vulnerabilities; needs Trivy
 	@$(XTASK) tools kustomize helm charts
-	$(if $(INFERADB_SCHEMA_DIR),,$(PLUGIN) schemas --vars flux/bootstrap.yaml)
+	$(if $(INFERADB_SCHEMA_DIR),,$(PLUGIN) schemas)
 	$(PLUGIN) build $(RENDER) > .build/objects.yaml
 	scripts/scan.sh .build/objects.yaml
 

@@ -1,5 +1,5 @@
 # Secrets that are created by hand and not in Git (see README.md). Flux does not apply this file: it tells
-# `flux inferadb validate --vars` that they exist.
+# `flux inferadb` that they exist (`vars` in .flux-inferadb.yaml).
 apiVersion: v1
 kind: Secret
 metadata:

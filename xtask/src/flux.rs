@@ -30,7 +30,7 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
         return Ok(folder);
     }
     let (plugin, folder) = (built(sh, "flux-inferadb"), sh.current_dir().join(".build/schemas"));
-    let download = cmd!(sh, "{plugin} schemas --vars flux/bootstrap.yaml --dir {folder}");
+    let download = cmd!(sh, "{plugin} schemas --dir {folder}");
     match Command::from(download.env("PATH", Toolbox::new(sh).path()?)).status()?.code() {
         Some(0) => Ok(folder),
         Some(UNREACHABLE) => {
@@ -44,7 +44,7 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
 pub(crate) fn validate(sh: &Shell, schemas: Option<&Path>) -> Result<()> {
     let plugin = built(sh, "flux-inferadb");
     let charts = ".build/charts/{{.Chart}}-{{.Version}}";
-    let validate = cmd!(sh, "{plugin} validate --vars flux/bootstrap.yaml --waived --chart-location {charts}");
+    let validate = cmd!(sh, "{plugin} validate --waived --chart-location {charts}");
     // Envoy Gateway's chart has these definitions in a subchart.
     let is_gateway = |chart: &PathBuf| chart.file_name().is_some_and(|name| name.to_string_lossy().starts_with("gateway-helm-"));
     let gateway = sh.read_dir(".build/charts")?.into_iter().find(is_gateway).context(".build/charts lacks gateway-helm")?;

@@ -58,7 +58,7 @@ var build = sync.OnceValues(func() ([]cluster, error) {
 	// Charts that the user has downloaded would change which releases are rendered.
 	noSchemas := must(os.MkdirTemp("", "schemas"))
 	defer os.Remove(noSchemas)
-	command := exec.Command(plugin, "build", "--output", "json", "--vars", "flux/bootstrap.yaml",
+	command := exec.Command(plugin, "build", "--output", "json",
 		"--kustomize", program("kustomize"), "--helm", program("helm"),
 		"--chart-location", filepath.Join(tool("charts", "charts"), "{{.Chart}}-{{.Version}}"))
 	command.Dir = repository

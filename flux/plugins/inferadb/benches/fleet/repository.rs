@@ -29,7 +29,8 @@ impl Repository {
     /// Copies the files of this project that Flux uses.
     pub(crate) fn of_this_project() -> Self {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-        let listed = output(Command::new("git").arg("-C").arg(&root).args(["ls-files", "flux", ":!flux/plugins"]));
+        let listed =
+            output(Command::new("git").arg("-C").arg(&root).args(["ls-files", ".flux-inferadb.yaml", "flux", ":!flux/plugins"]));
         // Fails for deleted files that are not committed yet.
         Repository::new(listed.lines().filter_map(|path| Some((path.to_owned(), std::fs::read(root.join(path)).ok()?))))
     }
@@ -89,7 +90,7 @@ impl Repository {
         let mut files = self.files();
         files.retain(|path| {
             let is_yaml = Path::new(path).extension().is_some_and(|extension| extension == "yaml");
-            is_yaml && path != "flux/bootstrap.yaml"
+            is_yaml && !["flux/bootstrap.yaml", ".flux-inferadb.yaml"].contains(&path.as_str())
         });
         files
     }
@@ -122,9 +123,6 @@ impl Repository {
             .current_dir(self.folder.path())
             .env("KUSTOMIZE", test_support::program("kustomize"))
             .env("FLUX_INFERADB_CACHE", cache);
-        if self.folder.path().join("flux/bootstrap.yaml").exists() {
-            command.args(["--vars", "flux/bootstrap.yaml"]);
-        }
         command
     }
 

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use crate::envsubst::EnvsubstError;
-use crate::flux_version::PLACEHOLDER;
 use crate::object::ObjectId;
+use crate::placeholder::PLACEHOLDER;
 use crate::yaml::YamlError;
 
 /// Why a command, or the build of a Kustomization or Helm release, failed.
@@ -57,9 +57,20 @@ pub(crate) enum Error {
     #[error("{path}:{line}: kustomize build failed: {message}")]
     KustomizeAt { path: String, line: usize, message: String },
     #[error(
-        "path `{path}` does not exist in {source_name}. Set `spec.path` relative to the root of the source, and check that `.sourceignore` does not exclude the folder."
+        "path `{path}` does not exist in {source_name}. Set `spec.path` relative to the root of the source, and check that neither `.sourceignore` nor `spec.ignore` excludes the folder."
     )]
     NoPath { path: String, source_name: String },
+    /// A path is in the repository, but not in the artifact.
+    #[error("`{0}` is not in the artifact of the source. Add its folder to the source's `sparseCheckout`.")]
+    Sparse(String),
+    /// A path is in a source that another one includes, and that is not available.
+    #[error(
+        "its source includes {source_name} at `{path}`, and `flux inferadb` downloads nothing. Pass a local folder with `--source {source_name}=DIR`."
+    )]
+    Included { path: String, source_name: String },
+    /// Source-controller cannot create the artifact.
+    #[error("its source fails: {0}")]
+    Source(String),
     /// A field of a Kustomization or kustomization.yaml has the wrong type.
     #[error("{path}: `{field}` has the wrong type. Expected: {expected}.")]
     Type { path: String, field: String, expected: &'static str },
@@ -142,7 +153,7 @@ impl Error {
 
     /// Whether the cause may only be that nothing is downloaded.
     pub(crate) fn needs_network(&self) -> bool {
-        matches!(self, Error::NotRendered(_) | Error::Remote { .. })
+        matches!(self, Error::NotRendered(_) | Error::Remote { .. } | Error::Included { .. })
     }
 
     /// Replaces the path of the file.

@@ -7,11 +7,12 @@ use serde_json::Value;
 
 use crate::clusters::FluxInstance;
 use crate::object::Object;
+use crate::placeholder::PLACEHOLDER;
 use crate::render::Document;
 use crate::yaml;
 
 /// The newest minor version of Flux 2 that this plugin knows. Used if a cluster's version is unknown or a range.
-const NEWEST: u32 = 9;
+pub(crate) const NEWEST: u32 = 9;
 
 /// The first minor version of Flux Operator 0 whose manifests contain it.
 const FIRST_OPERATOR_WITH_NEWEST: u32 = 53;
@@ -43,9 +44,6 @@ pub(crate) enum UnsetVariables {
     /// They may be in a Secret that exists only in the cluster.
     BecomePlaceholders,
 }
-
-/// Replaces variables whose values only the cluster knows.
-pub(crate) const PLACEHOLDER: &str = "placeholder";
 
 impl UnsetVariables {
     /// Returns the value of such a variable.

@@ -5,14 +5,13 @@
 //! kustomize-controller does (`post_build`). ResourceSets are rendered by `resource_set`, and Helm releases by `helm`. `checks`
 //! contains the rules of `validate`, and `network` evaluates network policies for `diff`.
 
-mod artifact_generator;
 mod cache;
 mod checks;
 mod cli;
 mod clusters;
 mod commands;
 mod crd;
-mod created_secrets;
+mod created_objects;
 mod decoys;
 mod envsubst;
 mod error;
@@ -33,6 +32,7 @@ mod network;
 mod object;
 pub mod output;
 mod parallel;
+mod placeholder;
 mod post_build;
 mod program;
 mod progress;

@@ -89,8 +89,8 @@ impl<'t> Locator<'t> {
                 self.locate_variable(cluster, applier, name).unwrap_or_else(|| text(object, ""))
             }
             Error::Substituted { object, .. } | Error::Twice { object } | Error::Encrypted(object) => text(object, ""),
-            Error::NoPath { .. } => field("spec.path"),
-            Error::NoSource(_) => field("spec.sourceRef.name"),
+            Error::NoPath { .. } | Error::Sparse(_) => field("spec.path"),
+            Error::NoSource(_) | Error::Source(_) | Error::Included { .. } => field("spec.sourceRef.name"),
             Error::OtherNamespace { .. } => field("spec.sourceRef.namespace"),
             Error::NoVariables { kind, name, .. } => field(&path_of_variables(applier, kind, name)),
             Error::UnknownSecret { name, .. } => field(&path_of_variables(applier, "Secret", name)),

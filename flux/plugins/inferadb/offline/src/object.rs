@@ -8,6 +8,8 @@ use serde_json::{Map, Value};
 pub(crate) const FLUX_KUSTOMIZE_GROUP: &str = "kustomize.toolkit.fluxcd.io";
 /// The API group of Flux sources.
 pub(crate) const FLUX_SOURCE_GROUP: &str = "source.toolkit.fluxcd.io";
+/// The API group of ArtifactGenerators.
+pub(crate) const FLUX_GENERATOR_GROUP: &str = "source.extensions.fluxcd.io";
 /// The API group of Flux Operator.
 pub(crate) const FLUX_OPERATOR_GROUP: &str = "fluxcd.controlplane.io";
 /// The API group of `kustomization.yaml` files.

@@ -1,7 +1,7 @@
 //! Reads `.flux-inferadb.yaml`, the settings of a repository.
 
 use crate::error::{Error, Result};
-use crate::tree::Tree;
+use crate::tree::{Tree, join};
 use crate::yaml::{self, Kind, Node};
 
 const FILE: &str = ".flux-inferadb.yaml";
@@ -12,8 +12,21 @@ pub(crate) fn read(repository: &Tree) -> Result<Node> {
         return Ok(Node { line: 1, kind: Kind::Null });
     }
     let settings = yaml::parse_one(&repository.text(FILE)?).map_err(|source| Error::Yaml { path: FILE.to_owned(), source })?;
-    check_keys(&settings, &["strict", "skip-rules", "schemas"])?;
+    check_keys(&settings, &["strict", "skip-rules", "schemas", "vars"])?;
     Ok(settings)
+}
+
+/// Returns the paths in `vars`. Each is a file of the repository, since whoever wrote the settings may be hostile.
+pub(crate) fn vars_files(repository: &Tree) -> Result<Vec<String>> {
+    let settings = read(repository)?;
+    let Some(entry) = settings.entry("vars") else { return Ok(Vec::new()) };
+    let Kind::List(items) = &entry.value.kind else { return Err(invalid(entry.line, "`vars` must be a list of files")) };
+    let file = |item: &Node| {
+        let path = item.text().filter(|path| !path.starts_with('/')).and_then(|path| join("", path));
+        let why = "this item of `vars` is not a file of the repository. Use a path relative to its root. For links, other files and those that Git ignores, use `--vars`.";
+        path.filter(|path| repository.has_file(path)).ok_or_else(|| invalid(item.line, why))
+    };
+    items.iter().map(file).collect()
 }
 
 /// Fails unless a node is empty, or a mapping with only these keys.

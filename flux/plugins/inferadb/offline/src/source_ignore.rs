@@ -46,6 +46,10 @@ impl Default for SourceIgnore {
 }
 
 impl SourceIgnore {
+    pub(crate) fn without_defaults() -> Self {
+        SourceIgnore { patterns: Vec::new(), has_defaults: false }
+    }
+
     /// Adds the patterns of a file in `folder` (empty for the root). They replace the defaults.
     pub(crate) fn add(&mut self, lines: &str, folder: &str) {
         for line in lines.lines() {

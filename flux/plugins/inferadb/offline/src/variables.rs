@@ -1,18 +1,20 @@
 //! The variables that Flux substitutes in a Kustomization's objects. They come from the ConfigMaps and Secrets in
 //! `postBuild.substituteFrom`, of which later ones take precedence, and from `postBuild.substitute`, which overrides them.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use crate::created_secrets::created_secret;
+use crate::created_objects::CreatedObjects;
 use crate::error::{Error, Result};
 use crate::object::Object;
-use crate::yaml;
+use crate::tree::Tree;
+use crate::{settings_file, yaml};
 
 /// A value from a ConfigMap, a Secret, or a spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,8 +40,7 @@ pub(crate) struct Collected {
 pub(crate) struct ConfigStore {
     /// By kind, namespace and name.
     data: HashMap<(String, String, String), Variables>,
-    /// The namespace and name of Secrets that controllers create in the cluster.
-    created: HashSet<(String, String)>,
+    created: CreatedObjects,
 }
 
 impl ConfigStore {
@@ -47,9 +48,7 @@ impl ConfigStore {
     ///
     /// Values of a ConfigMap are secret where they differ in its `decoy`, which is the same object built with other Secrets.
     pub(crate) fn add(&mut self, object: &Object, decoy: Option<&Value>) {
-        if let Some(name) = created_secret(object) {
-            self.created.insert((object.namespace().to_owned(), name.to_owned()));
-        }
+        self.created.add(object);
         if object.api_version() != "v1" || !matches!(object.kind(), "ConfigMap" | "Secret") {
             return;
         }
@@ -77,7 +76,7 @@ impl ConfigStore {
 
     /// Whether a controller creates a Secret.
     pub(crate) fn is_created(&self, namespace: &str, name: &str) -> bool {
-        self.created.contains(&(namespace.to_owned(), name.to_owned()))
+        self.created.contains("Secret", namespace, name)
     }
 
     pub(crate) fn data(&self, kind: &str, namespace: &str, name: &str) -> Option<&Variables> {
@@ -85,14 +84,16 @@ impl ConfigStore {
     }
 }
 
-/// Objects and variables that exist only in the cluster and are set on the command line.
-#[derive(Debug, Default)]
+/// Objects and variables that exist only in the cluster and are set on the command line or in the settings.
+#[derive(Clone, Debug, Default)]
 pub(crate) struct ExternalValues {
     pub(crate) objects: Vec<Object>,
+    /// The number of `objects` that come from the command line. Those of the settings follow.
+    from_options: usize,
     /// Variables that replace the ConfigMaps and Secrets that no Kustomization creates.
     pub(crate) variables: Vec<(String, String)>,
     /// Whether a build used the variables.
-    pub(crate) is_used: AtomicBool,
+    pub(crate) is_used: Arc<AtomicBool>,
 }
 
 impl ExternalValues {
@@ -102,18 +103,7 @@ impl ExternalValues {
         for file in files {
             let text = std::fs::read_to_string(file).map_err(|source| Error::Read { path: file.clone(), source })?;
             let path = file.display().to_string();
-            for node in yaml::parse(&text).map_err(|source| Error::Yaml { path: path.clone(), source })? {
-                let value = node.to_json();
-                if value["kind"].is_string() && value["metadata"].is_object() {
-                    external.objects.push(Object(value));
-                    continue;
-                }
-                let Value::Object(map) = value else {
-                    let message = "expected a Kubernetes object or a mapping of variables";
-                    return Err(Error::Usage(format!("{path}:{}: {message}", node.line)));
-                };
-                external.variables.extend(map.into_iter().map(|(name, value)| (name, to_text(&value))));
-            }
+            external.add_file(&path, &text)?;
         }
         for assignment in assignments {
             let Some((name, value)) = assignment.split_once('=') else {
@@ -122,6 +112,45 @@ impl ExternalValues {
             external.variables.push((name.to_owned(), value.to_owned()));
         }
         Ok(external)
+    }
+
+    /// Adds the files in the setting `vars` of a revision. The command line takes precedence.
+    pub(crate) fn with_settings(&self, repository: &Tree) -> Result<Self> {
+        let mut declared = ExternalValues::default();
+        for path in settings_file::vars_files(repository)? {
+            declared.add_file(&path, &repository.text(&path)?)?;
+        }
+        Ok(ExternalValues {
+            from_options: self.objects.len(),
+            objects: [self.objects.clone(), declared.objects].concat(),
+            variables: [declared.variables, self.variables.clone()].concat(),
+            is_used: Arc::default(),
+        })
+    }
+
+    /// Removes the objects of the settings that Flux applies, or returns `None` if there are none. Otherwise, a commit could hide
+    /// what a change of such an object does. Secrets stay, as the settings may have examples for encrypted values.
+    pub(crate) fn without_applied(&self, is_applied: impl Fn(&Object) -> bool) -> Option<Self> {
+        let (given, declared) = self.objects.split_at_checked(self.from_options)?;
+        let kept = declared.iter().filter(|object| object.is("", "Secret") || !is_applied(object));
+        let objects: Vec<Object> = given.iter().chain(kept).cloned().collect();
+        (objects.len() < self.objects.len()).then(|| ExternalValues { objects, ..self.clone() })
+    }
+
+    fn add_file(&mut self, path: &str, text: &str) -> Result<()> {
+        for node in yaml::parse(text).map_err(|source| Error::Yaml { path: path.to_owned(), source })? {
+            let value = node.to_json();
+            if value["kind"].is_string() && value["metadata"].is_object() {
+                self.objects.push(Object(value));
+                continue;
+            }
+            let Value::Object(map) = value else {
+                let message = "expected a Kubernetes object or a mapping of variables";
+                return Err(Error::Usage(format!("{path}:{}: {message}", node.line)));
+            };
+            self.variables.extend(map.into_iter().map(|(name, value)| (name, to_text(&value))));
+        }
+        Ok(())
     }
 }
 

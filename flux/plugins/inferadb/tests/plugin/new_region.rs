@@ -15,7 +15,7 @@ const LONDON: [&str; 5] = ["new-region", "lon1", "--provider=aws", "--env=stagin
 fn tree() -> Repo {
     let root = repository();
     let repo = Repo::new(&[]);
-    for folder in ["flux", "terraform", "talos", "versions.yaml"] {
+    for folder in ["flux", "terraform", "talos", "versions.yaml", ".flux-inferadb.yaml"] {
         copy(&root.join(folder), &repo, folder);
     }
     regions::remove_added(repo.path());
@@ -84,7 +84,7 @@ fn refuses(repo: &Repo, arguments: &[&str], messages: &[&str]) {
 }
 
 fn validates(repo: &Repo) {
-    let ran = repo.run(&["validate", "--strict", "--skip-rule=schema-missing", "--vars", "flux/bootstrap.yaml"]);
+    let ran = repo.run(&["validate", "--skip-rule=schema-missing"]);
     assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
 }
 

@@ -155,6 +155,7 @@ spec:
   path: ./apps
   prune: true
   sourceRef: {kind: GitRepository, name: flux-system}
+  interval: 1h
 ";
 
 /// Returns a HelmRelease of a chart in the repository, with more fields.

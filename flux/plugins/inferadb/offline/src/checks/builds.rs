@@ -1,14 +1,46 @@
 //! Rules `build` and `offline`.
 
-use super::{Checker, Violation};
+use std::collections::BTreeSet;
+
+use super::{Checker, Subject, Violation, subjects};
 use crate::error::Error;
 use crate::fleet::{Applier, Cluster};
+use crate::object::{FLUX_OPERATOR_GROUP, Object, ObjectId};
 
 pub(super) fn find_failures<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
+    checker.context.clusters.iter().for_each(|cluster| record_unbuilt(checker, cluster));
     let failure = |_: &'c Cluster, applier: &'c Applier| -> Vec<&'c Error> {
         applier.outcome.as_ref().err().filter(|_| !applier.is_skipped()).into_iter().collect()
     };
     find(checker, failure)
+}
+
+/// Records the Kustomizations, ResourceSets and releases whose objects no rule sees.
+fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
+    let record = |object: &Object, reason: String| checker.not_checked("build", cluster, object, reason);
+    for applier in cluster.appliers() {
+        match &applier.outcome {
+            Err(error) if applier.is_skipped() => record(&applier.object, format!("it is not rendered: {error}")),
+            Err(_) => record(&applier.object, "it fails to build, so its objects are unknown".to_owned()),
+            Ok(built) => built.gaps.iter().for_each(|gap| record(&applier.object, format!("it is not fully rendered: {gap}"))),
+        }
+    }
+    let built: BTreeSet<ObjectId> = cluster.appliers().map(|applier| applier.object.id()).collect();
+    for Subject { applier, object, .. } in subjects(cluster) {
+        let is_applier =
+            object.is_helm_release() || object.is_flux_kustomization() || object.is(FLUX_OPERATOR_GROUP, "ResourceSet");
+        if !is_applier || built.contains(&object.id()) {
+            continue;
+        }
+        let reason = if applier.is_release() {
+            "it is part of a chart, so its objects are not built"
+        } else if applier.spec()["kubeConfig"].is_object() {
+            "it is for another cluster, so its objects are not built"
+        } else {
+            "its chart is not rendered. Use `--releases auto`."
+        };
+        record(object, reason.to_owned());
+    }
 }
 
 pub(super) fn find_skipped<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {

@@ -40,29 +40,57 @@ pub(super) fn find_invalid_values<'c>(checker: &Checker<'c>) -> Vec<Violation<'c
 
 fn check<'c>(checker: &Checker<'c>) -> Results<'c> {
     let mut results = Results::default();
-    if checker.context.charts.is_empty() && !checker.context.rules.is_strict {
-        return results;
-    }
+    let looks_for_charts = !checker.context.charts.is_empty() || checker.context.rules.is_strict;
     let mut charts = ChartCache { charts: checker.context.charts, parsed: HashMap::new() };
     for subject in checker.subjects().filter(|subject| subject.object.is_helm_release()) {
-        // Charts from Git and version ranges have no fixed version to compare with.
-        let Ok(ChartReference::Repository { name, version }) = chart_reference(subject.cluster, subject.object) else { continue };
+        let not_checked = |reason: &str| {
+            for rule in ["chart-value", "chart-schema"] {
+                checker.not_checked(rule, subject.cluster, subject.object, reason);
+            }
+        };
+        let (name, version) = match chart_reference(subject.cluster, subject.object) {
+            Ok(ChartReference::Repository { name, version }) => (name, version),
+            Ok(ChartReference::Path { source, .. }) => {
+                not_checked(&format!("its chart is a path in {source}"));
+                continue;
+            }
+            Err(reason) => {
+                not_checked(&reason);
+                continue;
+            }
+        };
         let title = format!("{name} {version}");
-        match charts.get(subject, &name, &version) {
+        match if looks_for_charts { charts.get(subject, &name, &version) } else { Ok(None) } {
             Ok(Some(chart)) => {
                 results.compared.insert(subject.object.id().to_string());
                 for path in chart.unknown_values(&subject.object.0["spec"]["values"]) {
                     let message = format!("`{}` is not a value of chart {title}. Correct the name.", format_path(&path[2..]));
                     results.unknown_values.push(checker.violation(subject, &path, message));
                 }
-                for (path, message) in chart.schema_errors(subject) {
+                let errors = chart.schema_errors(subject);
+                if errors.is_none() {
+                    checker.not_checked(
+                        "chart-schema",
+                        subject.cluster,
+                        subject.object,
+                        "only the cluster knows some of its values",
+                    );
+                }
+                for (path, message) in errors.into_iter().flatten() {
                     let field = if path.is_empty() { String::new() } else { format!("`{}`: ", format_path(&path)) };
                     let message = format!("the release's values do not match the schema of chart {title}: {field}{message}");
                     let path = [parse_path("spec.values"), path].concat();
                     results.invalid_values.push(checker.violation(subject, &path, message));
                 }
             }
-            Ok(None) => *results.unavailable.entry(title).or_default() += 1,
+            Ok(None) => {
+                not_checked(&format!(
+                    "its chart {title} is not available. Run `flux inferadb schemas`, or use `--chart-location`."
+                ));
+                if looks_for_charts {
+                    *results.unavailable.entry(title).or_default() += 1;
+                }
+            }
             Err(error) => results.invalid_values.push(checker.violation(subject, &[], error.to_string())),
         }
     }
@@ -159,13 +187,14 @@ impl Chart {
         })
     }
 
-    /// Returns the values of a release that do not match the schema, with messages.
-    fn schema_errors(&self, release: Subject<'_>) -> Vec<(Vec<PathSegment>, String)> {
-        let (Some(schema), Some(values)) = (&self.schema, self.merged_values(release)) else { return Vec::new() };
+    /// Returns the values of a release that do not match the schema, with messages. Returns `None` if they are unknown.
+    fn schema_errors(&self, release: Subject<'_>) -> Option<Vec<(Vec<PathSegment>, String)>> {
+        let Some(schema) = &self.schema else { return Some(Vec::new()) };
+        let values = self.merged_values(release)?;
         let error = |error: jsonschema::ValidationError<'_>| (error.instance_path().to_string(), error.masked().to_string());
         let mut errors: Vec<(String, String)> = schema.iter_errors(&values).map(error).collect();
         errors.sort();
-        errors.into_iter().map(|(pointer, message)| (schemas::parse_pointer(&pointer), message)).collect()
+        Some(errors.into_iter().map(|(pointer, message)| (schemas::parse_pointer(&pointer), message)).collect())
     }
 
     /// Returns the default values with the values of a release, or nothing if some of them are encrypted or exist only in the

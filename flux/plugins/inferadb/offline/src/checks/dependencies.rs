@@ -1,19 +1,26 @@
 //! Rules `depends-on` and `cycle`.
 
-use super::{Checker, Subject, Violation};
+use super::{Checker, Subject, Violation, unknown_origin};
 use crate::field_path::{PathSegment, parse_path};
-use crate::fleet::Cluster;
+use crate::fleet::{Cluster, namespaced_name};
 use crate::graph::{Graph, describe_cycle, describe_missing};
 
 pub(super) fn find_missing<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();
-    // Where a Kustomization fails, the objects that it would add are unknown.
-    for cluster in checker.context.clusters.iter().filter(|cluster| cluster.is_complete()) {
+    for cluster in checker.context.clusters {
         let graph = Graph::new(cluster);
         for (node, dependency) in graph.missing_dependencies() {
             let index = node.depends_on.iter().position(|one| one == dependency).unwrap_or(0);
             let path = parse_path(&format!("spec.dependsOn.{index}"));
-            violations.extend(violations_of(checker, cluster, &node.id, &path, &describe_missing(dependency)));
+            // It exists if a file of `vars` has it.
+            let mut external = checker.context.external.objects.iter();
+            if external.any(|object| format!("{} {}", object.kind(), namespaced_name(object)) == dependency) {
+                continue;
+            }
+            for violation in violations_of(checker, cluster, &node.id, &path, &describe_missing(dependency)) {
+                let origin = unknown_origin(cluster, Some(violation.object));
+                violations.push(violation.unless(origin.as_deref()));
+            }
         }
     }
     violations

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Checker, Rule, Violation};
+use super::{Checker, NotChecked, Rule, Violation};
 use crate::fleet::Cluster;
 use crate::location::Location;
 
@@ -19,14 +19,19 @@ pub(crate) struct Finding {
     pub(crate) clusters: Vec<String>,
     /// The reason of the waiver, if the finding is waived.
     pub(crate) waiver: Option<String>,
+    /// Whether something that the plugin cannot see may resolve it.
+    pub(crate) is_warning: bool,
 }
 
 /// The result of all rules.
 pub(crate) struct Report {
-    /// Sorted by location, without waived findings.
+    /// Sorted by location, without warnings and waived findings.
     pub(crate) findings: Vec<Finding>,
     /// Sorted by location.
     pub(crate) waived: Vec<Finding>,
+    /// Sorted by location. They do not change the exit code.
+    pub(crate) warnings: Vec<Finding>,
+    pub(crate) not_checked: Vec<NotChecked>,
     /// Kinds without a schema, with the number of their objects.
     pub(crate) kinds_without_schema: BTreeMap<String, usize>,
     /// Kinds with CEL rules, patterns or formats that are not supported, with these.
@@ -35,8 +40,8 @@ pub(crate) struct Report {
     pub(crate) unavailable_charts: BTreeMap<String, usize>,
     /// The number of checked objects.
     pub(crate) objects: usize,
-    /// Clusters in which something does not build. References of their objects are not checked.
-    pub(crate) incomplete_clusters: Vec<String>,
+    /// Whether all clusters of the repository were checked.
+    pub(crate) has_all_clusters: bool,
 }
 
 #[derive(Default)]
@@ -45,17 +50,18 @@ pub(super) struct Findings(Vec<Finding>);
 impl Findings {
     /// Adds a violation. If another cluster has the same one, adds the cluster to that finding.
     pub(super) fn add(&mut self, rule: &Rule, violation: Violation<'_>, waiver: Option<String>) {
-        let Violation { cluster, object, location, message, .. } = violation;
+        let Violation { cluster, object, location, message, is_warning, .. } = violation;
+        let cluster = cluster.map(|cluster| cluster.name.clone());
         let object = object.id().to_string();
         let is_same = |finding: &&mut Finding| {
             (finding.rule, &finding.location, &finding.object, &finding.message) == (rule.id, &location, &object, &message)
         };
         match self.0.iter_mut().find(is_same) {
-            Some(finding) if finding.clusters.contains(&cluster.name) => {}
-            Some(finding) => finding.clusters.push(cluster.name.clone()),
+            Some(finding) if cluster.as_ref().is_some_and(|cluster| finding.clusters.contains(cluster)) => {}
+            Some(finding) => finding.clusters.extend(cluster),
             None => {
-                let clusters = vec![cluster.name.clone()];
-                self.0.push(Finding { rule: rule.id, location, object, message, clusters, waiver });
+                let clusters = Vec::from_iter(cluster);
+                self.0.push(Finding { rule: rule.id, location, object, message, clusters, waiver, is_warning });
             }
         }
     }
@@ -63,18 +69,20 @@ impl Findings {
     pub(super) fn into_report(self, checker: &Checker<'_>) -> Report {
         let mut all = self.0;
         all.sort_by(|one, other| (&one.location, one.rule, &one.message).cmp(&(&other.location, other.rule, &other.message)));
-        let (waived, findings) = all.into_iter().partition(|finding| finding.waiver.is_some());
+        let (waived, others): (_, Vec<_>) = all.into_iter().partition(|finding| finding.waiver.is_some());
+        let (warnings, findings) = others.into_iter().partition(|finding| finding.is_warning);
         let clusters = checker.context.clusters;
-        let incomplete = clusters.iter().filter(|cluster| !cluster.is_complete());
         let schemas = checker.schema_results();
         Report {
             findings,
             waived,
+            warnings,
             kinds_without_schema: schemas.kinds_without_schema.clone(),
             unsupported_crd_rules: schemas.unsupported_crd_rules.clone(),
             unavailable_charts: checker.chart_results().unavailable.clone(),
             objects: clusters.iter().flat_map(Cluster::appliers).map(|applier| applier.objects().len()).sum(),
-            incomplete_clusters: incomplete.map(|cluster| cluster.name.clone()).collect(),
+            has_all_clusters: checker.context.has_all_clusters,
+            not_checked: checker.take_not_checked(),
         }
     }
 }

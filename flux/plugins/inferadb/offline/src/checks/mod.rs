@@ -1,12 +1,20 @@
 //! The rules of `flux inferadb validate`. Start with `rules.rs`, which lists them: each rule has a function that returns its
 //! violations. `run` calls these functions and turns the violations into findings.
+//!
+//! A rule never passes silently over what it cannot see. A violation that unknown objects may resolve is a warning, and an object
+//! that a rule cannot check is recorded in `not_checked`.
 
+mod active_regions;
+mod api_versions;
 mod builds;
+mod chart_paths;
 mod charts;
 mod dependencies;
 mod findings;
+mod inclusion;
 mod kustomization_files;
 mod network_policies;
+mod not_checked;
 mod ownership;
 mod references;
 mod rules;
@@ -25,8 +33,13 @@ use crate::helm::Charts;
 use crate::location::Location;
 use crate::locator::Locator;
 use crate::object::Object;
+use crate::schemas::Settings;
+use crate::sources::SourceOverrides;
 use crate::tree::Tree;
+use crate::unreached::Unreached;
+use crate::variables::ExternalValues;
 pub(crate) use findings::{Finding, Report};
+pub(crate) use not_checked::NotChecked;
 pub(crate) use rules::{RULES, Rule};
 pub(crate) use schemas::{ClusterSchemas, JsonSchemas};
 pub(crate) use selection::RuleSelection;
@@ -44,8 +57,12 @@ pub(crate) struct Context<'c> {
     pub(crate) has_missing_downloads: bool,
     pub(crate) charts: &'c Charts,
     pub(crate) require_schemas: bool,
-    /// Objects that exist only in the clusters.
-    pub(crate) external_objects: &'c [Object],
+    pub(crate) settings: &'c Settings,
+    /// Objects and variables that exist only in the clusters.
+    pub(crate) external: &'c ExternalValues,
+    pub(crate) source_overrides: &'c SourceOverrides,
+    /// The Kustomizations that no cluster includes.
+    pub(crate) unreached: &'c [Unreached],
 }
 
 /// Gives the rules access to the context, and to results that several rules share.
@@ -57,6 +74,7 @@ struct Checker<'c> {
     schema_results: OnceCell<schemas::Results<'c>>,
     /// Waivers that applied to a violation.
     used_waivers: RefCell<waivers::UsedWaivers>,
+    not_checked: RefCell<not_checked::Records>,
 }
 
 /// An object of a cluster, and what applies it.
@@ -70,7 +88,8 @@ struct Subject<'c> {
 /// An object that breaks a rule.
 #[derive(Clone)]
 struct Violation<'c> {
-    cluster: &'c Cluster,
+    /// `None` for an object that is in no cluster.
+    cluster: Option<&'c Cluster>,
     object: &'c Object,
     /// The Helm release that renders the object. Its waivers apply too.
     release: Option<&'c Object>,
@@ -78,17 +97,35 @@ struct Violation<'c> {
     message: String,
     /// Whether a cluster may work with it, so that only `--strict` reports it.
     is_strict: bool,
+    /// Whether something that the plugin cannot see may resolve it.
+    is_warning: bool,
 }
 
 impl<'c> Violation<'c> {
     /// Reports a Kustomization, ResourceSet or Helm release.
     fn of_applier(cluster: &'c Cluster, applier: &'c Applier, location: Location, message: String) -> Self {
-        Violation { cluster, object: &applier.object, release: None, location, message, is_strict: false }
+        Violation {
+            cluster: Some(cluster),
+            object: &applier.object,
+            release: None,
+            location,
+            message,
+            is_strict: false,
+            is_warning: false,
+        }
     }
 
     /// Reports the violation only with `--strict`.
     fn strict(self) -> Self {
         Violation { is_strict: true, ..self }
+    }
+
+    /// Makes it a warning if there is a doubt, which is a sentence.
+    fn unless(self, doubt: Option<&str>) -> Self {
+        match doubt {
+            Some(doubt) => Violation { is_warning: true, message: format!("{} {doubt}", self.message), ..self },
+            None => self,
+        }
     }
 }
 
@@ -103,13 +140,25 @@ impl<'c> Checker<'c> {
         let Subject { cluster, applier, object } = subject;
         let location = self.locator.locate_object(cluster, applier, object, path);
         let release = applier.is_release().then_some(&applier.object);
-        Violation { cluster, object, release, location, message, is_strict: false }
+        Violation { cluster: Some(cluster), object, release, location, message, is_strict: false, is_warning: false }
     }
 }
 
 /// Returns all objects that Flux applies to a cluster. The root Kustomization may not be among them.
 fn subjects(cluster: &Cluster) -> impl Iterator<Item = Subject<'_>> {
     cluster.appliers().flat_map(move |applier| applier.objects().iter().map(move |object| Subject { cluster, applier, object }))
+}
+
+/// Says where an object may come from that a cluster seems to lack. `needed_by` cannot be built without the object, so it is no
+/// candidate.
+fn unknown_origin(cluster: &Cluster, needed_by: Option<&Object>) -> Option<String> {
+    let mut candidates =
+        cluster.incomplete_appliers().filter(|applier| needed_by.is_none_or(|one| one.id() != applier.object.id()));
+    match candidates.next().map(|first| (first.title(), candidates.count())) {
+        Some((first, 0)) => Some(format!("It may come from {first}, which is not fully rendered.")),
+        Some((first, more)) => Some(format!("It may come from {first} or {more} more that are not fully rendered.")),
+        None => cluster.has_other_roots().then(|| "It may come from a Kustomization that was applied by hand.".to_owned()),
+    }
 }
 
 /// Applies the selected rules.
@@ -121,6 +170,7 @@ pub(crate) fn run(context: &Context<'_>) -> Report {
         chart_results: OnceCell::new(),
         schema_results: OnceCell::new(),
         used_waivers: RefCell::default(),
+        not_checked: RefCell::default(),
     };
     let mut findings = findings::Findings::default();
     for rule in RULES.iter().filter(|rule| context.rules.includes(rule)) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{Checker, Subject, Violation, subjects};
+use super::{Checker, Subject, Violation, subjects, unknown_origin};
 use crate::field_path::parse_path;
 use crate::fleet::Cluster;
 use crate::object::Object;
@@ -60,9 +60,9 @@ pub(super) fn find_missing_namespaces<'c>(checker: &Checker<'c>) -> Vec<Violatio
                 "has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization.";
             violations.push(checker.violation(subject, &parse_path("metadata.name"), message.to_owned()));
         }
-        if cluster.is_complete() {
-            violations.extend(find_unknown_namespaces(checker, cluster));
-        }
+        let origin = unknown_origin(cluster, None);
+        violations
+            .extend(find_unknown_namespaces(checker, cluster).into_iter().map(|violation| violation.unless(origin.as_deref())));
     }
     violations
 }
@@ -73,7 +73,7 @@ fn find_unknown_namespaces<'c>(checker: &Checker<'c>, cluster: &'c Cluster) -> V
     let roots = cluster.kustomizations.iter().filter(|applier| applier.parent.is_none());
     let mut namespaces: BTreeSet<&str> = BUILT_IN_NAMESPACES.into();
     namespaces.extend(roots.map(|root| root.object.namespace()));
-    for object in local().map(|subject| subject.object).chain(checker.context.external_objects) {
+    for object in local().map(|subject| subject.object).chain(&checker.context.external.objects) {
         let spec = &object.0["spec"];
         if object.is("", "Namespace") {
             namespaces.insert(object.name());

@@ -4,8 +4,8 @@
 
 use super::references::ReferenceType;
 use super::{
-    Checker, Violation, builds, charts, dependencies, kustomization_files, network_policies, ownership, references, schemas,
-    variables, versions, waivers,
+    Checker, Violation, active_regions, api_versions, builds, chart_paths, charts, dependencies, inclusion, kustomization_files,
+    network_policies, ownership, references, schemas, variables, versions, waivers,
 };
 
 /// A rule that objects must follow.
@@ -39,6 +39,12 @@ pub(crate) static RULES: &[Rule] = &[
         check: builds::find_skipped,
     },
     Rule {
+        id: "included",
+        requirement: "A cluster includes each Flux Kustomization of the repository. Without `--strict`, this is a warning",
+        is_strict: false,
+        check: inclusion::find_unreached,
+    },
+    Rule {
         id: "kustomization",
         requirement: "`kustomization.yaml` files contain only known fields, and no cluster's build is empty. With `--strict`, no Kustomization's build is empty",
         is_strict: false,
@@ -65,13 +71,13 @@ pub(crate) static RULES: &[Rule] = &[
     Rule { id: "cycle", requirement: "`dependsOn` has no cycles", is_strict: false, check: dependencies::find_cycles },
     Rule {
         id: "source",
-        requirement: "Sources in `sourceRef` and `chartRef` exist. In multi-tenant clusters, Flux objects refer to their own namespace only",
+        requirement: "Sources in `sourceRef`, `chartRef` and `include` exist. In multi-tenant clusters, Flux objects refer to their own namespace only",
         is_strict: false,
         check: |checker| references::find_missing(checker, ReferenceType::Source),
     },
     Rule {
         id: "secret",
-        requirement: "Referenced Secrets exist, or an ExternalSecret, SealedSecret or Certificate creates them",
+        requirement: "Referenced Secrets exist, or a known controller creates them",
         is_strict: true,
         check: |checker| references::find_missing(checker, ReferenceType::Secret),
     },
@@ -142,6 +148,12 @@ pub(crate) static RULES: &[Rule] = &[
         check: versions::find_unpinned_charts,
     },
     Rule {
+        id: "chart-path",
+        requirement: "Charts from Git or a bucket, and their files of values, are in the artifact of the source",
+        is_strict: false,
+        check: chart_paths::find_missing,
+    },
+    Rule {
         id: "chart-value",
         requirement: "Each key in a HelmRelease's `spec.values` is known to the chart",
         is_strict: true,
@@ -155,9 +167,9 @@ pub(crate) static RULES: &[Rule] = &[
     },
     Rule {
         id: "deprecated-api",
-        requirement: "Objects use no removed API version. With `--strict`, they use no deprecated one either",
+        requirement: "Objects use no API version that the cluster's Kubernetes or Flux has removed. With `--strict`, they use no deprecated one either",
         is_strict: false,
-        check: versions::find_deprecated_apis,
+        check: api_versions::find_old,
     },
     Rule {
         id: "default-deny",
@@ -166,8 +178,14 @@ pub(crate) static RULES: &[Rule] = &[
         check: network_policies::find_open_namespaces,
     },
     Rule {
+        id: "active-region",
+        requirement: "At most one cluster of an environment has `DATABASE_ROLE: active` in its `cluster-settings`",
+        is_strict: false,
+        check: active_regions::find_conflicts,
+    },
+    Rule {
         id: "schema",
-        requirement: "Objects match the schema of their kind",
+        requirement: "Objects match the schema of their kind. The fields of Flux's kinds are checked without schemas too",
         is_strict: false,
         check: schemas::find_invalid_objects,
     },

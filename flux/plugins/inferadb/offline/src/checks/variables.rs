@@ -15,24 +15,30 @@ pub(super) fn find_unused<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         return Vec::new();
     }
     let mut used: BTreeMap<Source<'_>, BTreeSet<&str>> = BTreeMap::new();
+    let mut doubts: BTreeMap<Source<'_>, String> = BTreeMap::new();
     for kustomization in checker.context.clusters.iter().flat_map(|cluster| &cluster.kustomizations) {
         for reference in variables::references(kustomization.spec()) {
-            // The variables that a failed Kustomization uses are unknown.
-            let Ok(built) = &kustomization.outcome else { return Vec::new() };
             let source = (reference.kind, kustomization.object.namespace(), reference.name);
-            used.entry(source).or_default().extend(built.used_variables.iter().map(String::as_str));
+            let variables = kustomization.outcome.iter().flat_map(|built| &built.used_variables);
+            used.entry(source).or_default().extend(variables.map(String::as_str));
+            if !kustomization.is_complete() {
+                doubts
+                    .entry(source)
+                    .or_insert_with(|| format!("{}, which is not fully rendered, may use it.", kustomization.title()));
+            }
         }
     }
     let mut violations = Vec::new();
     for subject in checker.subjects().filter(|subject| subject.object.group().is_empty()) {
         let object = subject.object;
-        let Some(used) = used.get(&(object.kind(), object.namespace(), object.name())) else { continue };
+        let source = (object.kind(), object.namespace(), object.name());
+        let Some(used) = used.get(&source) else { continue };
         for field in ["data", "stringData"] {
             let names = object.0[field].as_object().into_iter().flatten().map(|(name, _)| name);
             for name in names.filter(|name| !used.contains(name.as_str())) {
                 let path = [field, name].map(|key| PathSegment::Key(key.to_owned()));
                 let message = format!("variable `{name}` is not used in any cluster. Remove it.");
-                violations.push(checker.violation(subject, &path, message));
+                violations.push(checker.violation(subject, &path, message).unless(doubts.get(&source).map(String::as_str)));
             }
         }
     }

@@ -1,92 +1,10 @@
-//! Rules `image`, `chart` and `deprecated-api`. Images and charts are pinned so that a commit always gives the same cluster.
+//! Rules `image` and `chart`. Images and charts are pinned so that a commit always gives the same cluster.
 
 use serde_json::Value;
 
-use super::{Checker, Subject, Violation};
+use super::{Checker, Violation};
 use crate::field_path::{PathSegment, parse_path, visit_values};
 use crate::object::Object;
-
-/// API versions by group that no supported release serves, with their replacement.
-const REMOVED_APIS: &[(&str, &str, &str)] = &[
-    ("admissionregistration.k8s.io", "v1beta1", "v1"),
-    ("apiextensions.k8s.io", "v1beta1", "v1"),
-    ("autoscaling", "v2beta1", "v2"),
-    ("autoscaling", "v2beta2", "v2"),
-    ("batch", "v1beta1", "v1"),
-    ("cert-manager.io", "v1alpha2", "v1"),
-    ("cert-manager.io", "v1alpha3", "v1"),
-    ("cert-manager.io", "v1beta1", "v1"),
-    ("extensions", "v1beta1", "networking.k8s.io/v1` or, for a Deployment, DaemonSet or ReplicaSet, `apps/v1"),
-    ("flowcontrol.apiserver.k8s.io", "v1beta1", "v1"),
-    ("flowcontrol.apiserver.k8s.io", "v1beta2", "v1"),
-    ("flowcontrol.apiserver.k8s.io", "v1beta3", "v1"),
-    ("networking.k8s.io", "v1beta1", "v1"),
-    ("policy", "v1beta1", "policy/v1` or, for a PodSecurityPolicy, the namespace label `pod-security.kubernetes.io/enforce"),
-    ("rbac.authorization.k8s.io", "v1beta1", "v1"),
-    ("scheduling.k8s.io", "v1beta1", "v1"),
-    ("storage.k8s.io", "v1beta1", "v1"),
-];
-
-/// Kinds that were added to a group after the version above was removed for its other kinds.
-const ADDED_LATER: &[&str] = &[
-    "IPAddress",
-    "MutatingAdmissionPolicy",
-    "MutatingAdmissionPolicyBinding",
-    "ServiceCIDR",
-    "ValidatingAdmissionPolicy",
-    "ValidatingAdmissionPolicyBinding",
-    "VolumeAttributesClass",
-];
-
-/// API versions by group that some clusters still serve, with their replacement.
-const DEPRECATED_APIS: &[(&str, &str, &str)] = &[
-    ("external-secrets.io", "v1beta1", "v1"),
-    ("helm.toolkit.fluxcd.io", "v2beta1", "v2"),
-    ("helm.toolkit.fluxcd.io", "v2beta2", "v2"),
-    ("image.toolkit.fluxcd.io", "v1beta1", "v1"),
-    ("image.toolkit.fluxcd.io", "v1beta2", "v1"),
-    ("kustomize.toolkit.fluxcd.io", "v1beta1", "v1"),
-    ("kustomize.toolkit.fluxcd.io", "v1beta2", "v1"),
-    ("notification.toolkit.fluxcd.io", "v1beta1", "v1beta3` or, for a Receiver, `v1"),
-    ("notification.toolkit.fluxcd.io", "v1beta2", "v1beta3` or, for a Receiver, `v1"),
-    ("source.toolkit.fluxcd.io", "v1beta1", "v1"),
-    ("source.toolkit.fluxcd.io", "v1beta2", "v1"),
-];
-
-pub(super) fn find_deprecated_apis<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
-    let report = |subject: Subject<'c>| {
-        let removed = removed_api(subject.object);
-        let replacement = removed.or_else(|| deprecated_api(subject.object))?;
-        let state = if removed.is_some() { "removed" } else { "deprecated" };
-        // Most replacements are in the same group.
-        let group = if replacement.contains('/') { String::new() } else { format!("{}/", subject.object.group()) };
-        let message = format!("`{}` is {state}. Use `{group}{replacement}`.", subject.object.api_version());
-        let violation = checker.violation(subject, &parse_path("apiVersion"), message);
-        Some(if removed.is_some() { violation } else { violation.strict() })
-    };
-    checker.subjects().filter_map(report).collect()
-}
-
-/// Whether an object's API version is deprecated or removed.
-pub(super) fn is_outdated(object: &Object) -> bool {
-    removed_api(object).is_some() || deprecated_api(object).is_some()
-}
-
-/// Returns the version to use if an object's API version is removed.
-fn removed_api(object: &Object) -> Option<&'static str> {
-    find_replacement(REMOVED_APIS, object).filter(|_| !ADDED_LATER.contains(&object.kind()))
-}
-
-/// Returns the version to use if an object's API version is deprecated.
-fn deprecated_api(object: &Object) -> Option<&'static str> {
-    find_replacement(DEPRECATED_APIS, object)
-}
-
-fn find_replacement(versions: &[(&str, &str, &'static str)], object: &Object) -> Option<&'static str> {
-    let version = object.api_version().rsplit('/').next().unwrap_or_default();
-    let is_same = |(group, old, _): &&(&str, &str, &str)| *group == object.group() && *old == version;
-    versions.iter().find(is_same).map(|(_, _, replacement)| *replacement)
-}
 
 pub(super) fn find_unpinned_images<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut violations = Vec::new();

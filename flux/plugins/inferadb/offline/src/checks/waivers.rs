@@ -30,7 +30,7 @@ fn reason<'o>(object: &'o Object, rule: &str) -> Option<&'o str> {
 
 pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     // Where something is not checked, a waiver that looks unused may be needed.
-    let is_complete = checker.context.has_all_clusters && checker.context.clusters.iter().all(Cluster::is_complete);
+    let is_complete = checker.context.clusters.iter().all(Cluster::is_complete);
     let used = &checker.used_waivers.borrow();
     let mut violations = Vec::new();
     for subject in checker.subjects() {
@@ -38,6 +38,7 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         let has_no_chart = || object.is_helm_release() && !checker.chart_results().compared.contains(&object.id().to_string());
         for key in object.0["metadata"]["annotations"].as_object().into_iter().flatten().map(|(key, _)| key) {
             let Some(id) = key.strip_prefix(PREFIX) else { continue };
+            let mut doubt = None;
             let message = match RULES.iter().find(|rule| rule.id == id) {
                 None => format!("there is no rule `{id}`. Run `flux inferadb validate --rules` for a list."),
                 Some(_) if reason(object, id).is_none() => {
@@ -45,13 +46,14 @@ pub(super) fn find_invalid<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 }
                 Some(rule) if !checker.context.rules.includes(rule) => continue,
                 Some(rule) if matches!(rule.id, "chart-value" | "chart-schema") && has_no_chart() => continue,
-                Some(rule) if is_complete && !used.0.contains(&(object.id().to_string(), rule.id)) => {
+                Some(rule) if checker.context.has_all_clusters && !used.0.contains(&(object.id().to_string(), rule.id)) => {
+                    doubt = (!is_complete).then_some("Objects that are not rendered may still need it.");
                     format!("the waiver of `{id}` is no longer needed. Remove it.")
                 }
                 Some(_) => continue,
             };
             let path = ["metadata", "annotations", key].map(|key| PathSegment::Key(key.to_owned()));
-            violations.push(checker.violation(subject, &path, message));
+            violations.push(checker.violation(subject, &path, message).unless(doubt));
         }
     }
     violations

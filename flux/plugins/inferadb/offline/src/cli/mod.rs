@@ -36,7 +36,7 @@ pub enum Command {
   flux inferadb build staging-nyc1
 
   # Print all clusters as JSON, and read Secrets that are not in Git from a file
-  flux inferadb build --vars flux/bootstrap.yaml --output json")]
+  flux inferadb build --vars ~/secrets.yaml --output json")]
 pub struct BuildArgs {
     /// Clusters to build [default: all]
     #[arg(value_name = "CLUSTER")]
@@ -144,13 +144,13 @@ pub(crate) enum DiffOutput {
 /// schemas.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
-  # Check all clusters, and read Secrets that are not in Git from a file
-  flux inferadb validate --vars flux/bootstrap.yaml
+  # Check all clusters, and list what could not be checked
+  flux inferadb validate --not-checked
 
   # List the rules
   flux inferadb validate --rules")]
 pub struct ValidateArgs {
-    /// Clusters to check [default: all]. Unused variables are only reported if all clusters are checked
+    /// Clusters to check [default: all]. Some rules need all clusters
     #[arg(value_name = "CLUSTER")]
     pub(crate) clusters: Vec<String>,
     /// Output format. `github` prints annotations for GitHub Actions
@@ -177,6 +177,9 @@ pub struct ValidateArgs {
     /// List waived findings too, with their reasons
     #[arg(long)]
     pub(crate) waived: bool,
+    /// List the objects that a rule could not check, with the reasons. JSON output always has them
+    #[arg(long)]
+    pub(crate) not_checked: bool,
     /// List the rules and exit
     #[arg(long)]
     pub(crate) rules: bool,

@@ -11,12 +11,12 @@ pub(super) const FLUX_SYSTEM: &str = "flux-system";
 const BOOTSTRAP_FILES: [&str; 2] = ["gotk-sync.yaml", "gotk-components.yaml"];
 
 /// Returns the Kustomization that `flux bootstrap` creates for a folder.
-pub(super) fn kustomization(folder: &str) -> Object {
+pub(super) fn kustomization(folder: &str, source_kind: &str) -> Object {
     Object(json!({
         "apiVersion": format!("{FLUX_KUSTOMIZE_GROUP}/v1"),
         "kind": "Kustomization",
         "metadata": {"name": FLUX_SYSTEM, "namespace": FLUX_SYSTEM},
-        "spec": {"path": format!("./{folder}"), "prune": true, "sourceRef": {"kind": "GitRepository", "name": FLUX_SYSTEM}},
+        "spec": {"path": format!("./{folder}"), "prune": true, "sourceRef": {"kind": source_kind, "name": FLUX_SYSTEM}},
     }))
 }
 

@@ -14,7 +14,7 @@ mod sync;
 use crate::error::Error;
 use crate::location::Location;
 use crate::object::Object;
-use crate::tree::{Tree, join_secure};
+use crate::tree::{Tree, is_within, join_secure};
 pub(crate) use instance::FluxInstance;
 
 /// A cluster, before it is built.
@@ -35,8 +35,10 @@ pub(crate) struct UnbuiltCluster {
 #[derive(Clone, Debug)]
 pub(crate) enum Definition {
     Manifest(SyncManifest),
-    /// Not yet. The cluster is built as if `flux bootstrap` synced its folder.
-    Assumed,
+    /// Not yet. The cluster is built as if a source `flux-system` of this kind synced its folder.
+    Assumed {
+        source_kind: &'static str,
+    },
     /// A manifest whose path does not exist, or is the folder of another cluster.
     WrongPath {
         path: String,
@@ -82,7 +84,7 @@ impl UnbuiltCluster {
             folder,
             location: Location { file, line: 1 },
             artifact_folder: String::new(),
-            definition: Definition::Assumed,
+            definition: Definition::Assumed { source_kind: "GitRepository" },
         }
     }
 
@@ -108,7 +110,11 @@ impl UnbuiltCluster {
             Definition::Manifest(SyncManifest::Kustomization { kustomization, source }) => {
                 (kustomization.clone(), source.clone())
             }
-            Definition::Assumed | Definition::WrongPath { .. } => (bootstrap::kustomization(&self.folder), None),
+            Definition::Assumed { source_kind } => {
+                let path = self.folder.strip_prefix(&self.artifact_folder).unwrap_or(&self.folder);
+                (bootstrap::kustomization(path.trim_start_matches('/'), source_kind), None)
+            }
+            Definition::WrongPath { .. } => (bootstrap::kustomization(&self.folder, "GitRepository"), None),
         }
     }
 
@@ -158,11 +164,6 @@ pub(crate) fn none_found(tree: &Tree, chosen: &[String]) -> Error {
             folders.join("`, `")
         )
     })
-}
-
-/// Whether a path is a folder, or below it.
-fn is_within(path: &str, folder: &str) -> bool {
-    folder.is_empty() || path.strip_prefix(folder).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Whether one of two folders contains the other.

@@ -77,9 +77,44 @@ impl References {
     /// Returns the cluster in a folder.
     pub(super) fn cluster_in(&self, tree: &Tree, folder: String) -> UnbuiltCluster {
         let assumed = UnbuiltCluster::assumed(tree, folder);
-        let Some(defined) = self.kustomizations.iter().find(|one| one.is_root_of(&assumed.folder)) else { return assumed };
+        let Some(defined) = self.kustomizations.iter().find(|one| one.is_root_of(&assumed.folder)) else {
+            return self.with_root_source(tree, assumed);
+        };
         let manifest = SyncManifest::Kustomization { kustomization: defined.object.clone(), source: defined.source.clone() };
         UnbuiltCluster { location: defined.location.clone(), definition: Definition::Manifest(manifest), ..assumed }
+    }
+
+    /// Adapts a cluster without a sync to the source `flux-system` that its Kustomizations use. An OCI artifact or a bucket can
+    /// contain any folder of the repository: it is taken to be the one in which most of their paths exist.
+    fn with_root_source(&self, tree: &Tree, cluster: UnbuiltCluster) -> UnbuiltCluster {
+        let is_inside = |one: &&Kustomization| is_within(&one.location.file, &cluster.folder);
+        let has_own = self.has_kustomization_in(&cluster.folder);
+        let paths_from = |kind: &str| -> Vec<&str> {
+            let uses_root = |one: &&Kustomization| {
+                let source = &one.object.0["spec"]["sourceRef"];
+                source["kind"] == kind && source["name"] == bootstrap::FLUX_SYSTEM
+            };
+            let own = self.kustomizations.iter().filter(|one| !has_own || is_inside(one));
+            own.filter(uses_root).filter_map(|one| one.path.as_deref()).filter(|path| !path.is_empty()).collect()
+        };
+        if !paths_from("GitRepository").is_empty() {
+            return cluster;
+        }
+        let folders =
+            std::iter::successors(Some(cluster.folder.as_str()), |folder| (!folder.is_empty()).then(|| parent_of(folder)));
+        let candidates =
+            ["OCIRepository", "Bucket"].into_iter().flat_map(|kind| folders.clone().map(move |folder| (kind, folder)));
+        let existing = |(kind, folder): &(&str, &str)| {
+            paths_from(kind).iter().filter_map(|path| join(folder, path)).filter(|path| tree.has_folder(path)).count()
+        };
+        match candidates.filter(|candidate| existing(candidate) > 0).max_by_key(existing) {
+            Some((source_kind, folder)) => UnbuiltCluster {
+                artifact_folder: folder.to_owned(),
+                definition: Definition::Assumed { source_kind },
+                ..cluster.clone()
+            },
+            None => cluster,
+        }
     }
 
     /// Splits a folder into those of its clusters. Two folders that define the same Kustomization belong to different clusters.

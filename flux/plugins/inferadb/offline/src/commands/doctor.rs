@@ -151,7 +151,7 @@ fn check_clusters(args: &RenderArgs, repository: &Path) -> Vec<Check> {
     }
     let check = |cluster: &UnbuiltCluster| match (cluster.error(), &cluster.definition) {
         (Some(error), _) => missing(format!("cluster {} cannot be built", cluster.name), error.to_string()),
-        (None, Definition::Assumed) => warn(
+        (None, Definition::Assumed { .. }) => warn(
             format!(
                 "cluster {} has no sync configuration, so the plugin assumes that Flux syncs `{}`",
                 cluster.name, cluster.folder

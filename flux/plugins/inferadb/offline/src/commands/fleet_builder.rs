@@ -89,8 +89,7 @@ impl<'a> FleetBuilder<'a> {
         releases: Option<&ReleaseRenderer>,
         process: impl Fn(&Cluster) -> R + Sync,
     ) -> Result<BuiltFleet<R>> {
-        let external_values = &self.external_values;
-        external_values.is_used.store(false, Ordering::Relaxed);
+        let external_values = &self.external_values.with_settings(tree)?;
         let source_overrides = &self.source_overrides()?;
         let input = Input { tree, external: external_values, source_overrides, renderer: &self.renderer };
         let (mut clusters, results): (Vec<_>, Vec<_>) = fleet::build(unbuilt, &input, process).into_iter().unzip();
@@ -98,11 +97,11 @@ impl<'a> FleetBuilder<'a> {
             releases.render(&mut clusters, &input);
         }
         locate_failures(tree, &mut clusters);
-        let unused_options = self.unused_options(&clusters, source_overrides);
+        let unused_options = self.unused_options(&clusters, &input);
         Ok(BuiltFleet { clusters, results, unused_options })
     }
 
-    fn source_overrides(&self) -> Result<SourceOverrides> {
+    pub(super) fn source_overrides(&self) -> Result<SourceOverrides> {
         let mut overrides = SourceOverrides::new();
         for option in &self.args.source {
             let invalid = |why: &str| Error::Usage(format!("invalid `--source {option}`: {why}"));
@@ -122,7 +121,7 @@ impl<'a> FleetBuilder<'a> {
     }
 
     /// Finds options that change nothing, which may be misspelled.
-    fn unused_options(&self, clusters: &[Cluster], source_overrides: &SourceOverrides) -> BTreeMap<String, String> {
+    fn unused_options(&self, clusters: &[Cluster], input: &Input<'_>) -> BTreeMap<String, String> {
         // What fails to build may need them.
         if !clusters.iter().all(Cluster::is_complete) {
             return BTreeMap::new();
@@ -131,7 +130,7 @@ impl<'a> FleetBuilder<'a> {
             let mut built = clusters.iter().flat_map(Cluster::appliers).filter_map(|applier| applier.outcome.as_ref().ok());
             built.any(|built| built.used_variables.contains(name))
         };
-        let is_used = self.external_values.is_used.load(Ordering::Relaxed);
+        let is_used = input.external.is_used.load(Ordering::Relaxed);
         let variables = self.args.set.iter().filter_map(|set| set.split_once('=')).filter_map(|(name, _)| {
             let why = match is_used {
                 false => "all ConfigMaps and Secrets in `substituteFrom` were found, and `--set` does not override their values",
@@ -140,7 +139,7 @@ impl<'a> FleetBuilder<'a> {
             };
             Some((format!("--set {name}"), why))
         });
-        let sources = source_overrides.iter().filter(|(_, source)| !source.is_used.load(Ordering::Relaxed));
+        let sources = input.source_overrides.iter().filter(|(_, source)| !source.is_used.load(Ordering::Relaxed));
         let sources = sources.map(|(key, _)| (format!("--source {key}"), "nothing uses this source"));
         let warning = |(option, why): (String, &str)| (option.clone(), format!("`{option}` has no effect: {why}"));
         variables.chain(sources).map(warning).collect()

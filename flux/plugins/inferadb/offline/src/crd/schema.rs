@@ -125,6 +125,10 @@ impl Schema {
         self.children().for_each(|child| child.visit_rules(visit));
     }
 
+    pub(crate) fn has_rules(&self) -> bool {
+        self.has_rules
+    }
+
     /// Returns the schema of a field.
     pub(super) fn field(&self, name: &str) -> Option<&Schema> {
         self.properties.get(name).or(self.additional_properties.as_deref())

@@ -30,6 +30,8 @@ struct Part {
     parent: Option<String>,
     stage: Stage,
     files: Vec<String>,
+    /// What its artifact lacks here.
+    gaps: Vec<Error>,
 }
 
 enum Stage {
@@ -88,7 +90,7 @@ impl ClusterBuild {
             flux,
             installed: flux,
             sources: Sources::new(source_of(&object), cluster.artifact_folder.clone()),
-            parts: vec![Part { object, decoy: None, parent: None, stage, files: Vec::new() }],
+            parts: vec![Part { object, decoy: None, parent: None, stage, files: Vec::new(), gaps: Vec::new() }],
             pending: Vec::new(),
             config: ConfigStore::default(),
             providers: Providers::new(),
@@ -115,7 +117,10 @@ impl ClusterBuild {
     /// Runs rounds until there are no new Kustomizations.
     pub(super) fn run(&mut self, input: &Input<'_>, artifacts: &Artifacts, progress: &Progress) {
         while !self.pending.is_empty() {
-            let pending = std::mem::take(&mut self.pending);
+            let mut pending = std::mem::take(&mut self.pending);
+            for (index, render) in &mut pending {
+                self.parts[*index].gaps = render.as_mut().map(|render| std::mem::take(&mut render.gaps)).unwrap_or_default();
+            }
             progress.add_total(pending.len());
             let render = |(index, pending): (usize, Result<PendingRender>)| {
                 let rendered = pending.and_then(|pending| pending.finish(input.renderer));
@@ -232,7 +237,8 @@ impl ClusterBuild {
             Some(rendered) => PreparedBuild::Cached(rendered),
             None => input.renderer.prepare(&artifact.tree, &source, spec).map_err(|error| artifact.locate(error))?,
         };
-        Ok(PendingRender { artifact, key, build })
+        let gaps = artifact.gaps_at(spec["path"].as_str().unwrap_or_default());
+        Ok(PendingRender { artifact, key, build, gaps })
     }
 
     /// Finishes a ResourceSet or a rendered Kustomization, and adds what its objects define.
@@ -245,7 +251,10 @@ impl ClusterBuild {
         };
         let built = match std::mem::replace(&mut part.stage, Stage::New) {
             Stage::Done(built) => built,
-            Stage::New => resource_set::build(&part.object, part.decoy.as_ref(), &self.providers, &self.config),
+            Stage::New => resource_set::build(&part.object, part.decoy.as_ref(), &self.providers, &self.config).map(|built| {
+                let (objects, decoys) = built.into_iter().unzip();
+                Built { objects, decoys, used_variables: BTreeSet::new(), kept: BTreeSet::new(), gaps: Vec::new() }
+            }),
             Stage::Rendered(rendered) => rendered.and_then(|mut rendered| {
                 part.files = std::mem::take(&mut rendered.files);
                 let unset = self.flux.unset_variables();
@@ -254,7 +263,8 @@ impl ClusterBuild {
                 let variables = || variables::collect(spec, part.object.namespace(), config, external_values);
                 let post_build::Output { objects, decoys, used_variables, unknown_secrets } =
                     post_build::process(&rendered, spec, unset, variables)?;
-                let gaps = rendered.remote.iter().map(RemoteReference::to_error).chain(unknown_secrets).collect();
+                let remote = rendered.remote.iter().map(RemoteReference::to_error);
+                let gaps = remote.chain(unknown_secrets).chain(std::mem::take(&mut part.gaps)).collect();
                 Ok(Built { objects, decoys, used_variables, kept: BTreeSet::new(), gaps })
             }),
         };
@@ -301,7 +311,7 @@ impl ClusterBuild {
         match self.parts.iter_mut().find(|existing| applier_id(&existing.object) == id) {
             None => {
                 let parent = Some(parent.to_owned());
-                self.parts.push(Part { object, decoy, parent, stage: Stage::New, files: Vec::new() });
+                self.parts.push(Part { object, decoy, parent, stage: Stage::New, files: Vec::new(), gaps: Vec::new() });
             }
             // The root Kustomization usually applies itself.
             Some(existing) if existing.parent.is_none() || existing.object.0["spec"] == object.0["spec"] => {}

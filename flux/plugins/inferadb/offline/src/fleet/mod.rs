@@ -56,6 +56,12 @@ impl Cluster {
         self.kustomizations.iter().chain(&self.releases)
     }
 
+    fn applies(&self, object: &Object) -> bool {
+        let is_same = |other: &Object| other.name() == object.name() && other.id() == object.id();
+        let mut local = self.kustomizations.iter().filter(|kustomization| !kustomization.spec()["kubeConfig"].is_object());
+        local.any(|kustomization| kustomization.objects().iter().any(is_same))
+    }
+
     /// Returns objects that several Kustomizations apply. Even with `ssa: Merge` they overwrite each other, as all Kustomizations
     /// use the same field manager.
     pub(crate) fn conflicting_objects(&self) -> BTreeMap<ObjectId, Vec<&Applier>> {
@@ -98,12 +104,16 @@ impl Cluster {
 
     /// Whether everything was built, except for Helm releases that are skipped. If not, objects may be missing.
     pub(crate) fn is_complete(&self) -> bool {
-        let is_built = |applier: &Applier| applier.is_complete() || (applier.is_release() && applier.is_skipped());
-        self.appliers().all(is_built) && !self.has_other_roots()
+        self.incomplete_appliers().next().is_none() && !self.has_other_roots()
+    }
+
+    /// Returns the appliers whose objects are not all known, except for Helm releases that are skipped.
+    pub(crate) fn incomplete_appliers(&self) -> impl Iterator<Item = &Applier> {
+        self.appliers().filter(|applier| !(applier.is_complete() || (applier.is_release() && applier.is_skipped())))
     }
 
     /// Whether the root depends on Kustomizations that it does not create, so they were applied by hand.
-    fn has_other_roots(&self) -> bool {
+    pub(crate) fn has_other_roots(&self) -> bool {
         let roots = self.kustomizations.iter().filter(|applier| applier.parent.is_none());
         let mut dependencies = roots.flat_map(Applier::depends_on);
         dependencies.any(|id| !self.kustomizations.iter().any(|applier| applier.id() == id))
@@ -166,7 +176,7 @@ impl Applier {
     /// Returns the remote files that it was built without.
     pub(crate) fn remote_files(&self) -> BTreeSet<&str> {
         let remote_files = self.gaps().iter().filter_map(|gap| match gap {
-            Error::Remote { reference, .. } => Some(reference.as_str()),
+            Error::Remote { reference, .. } | Error::Included { source_name: reference, .. } => Some(reference.as_str()),
             _ => None,
         });
         remote_files.collect()
@@ -269,7 +279,13 @@ pub(crate) fn build<R: Send>(
     builds.sort_by_key(|(_, build)| !build.needs_kustomize());
     let mut built = parallel_map_waiting(builds, 4, |(index, mut build)| {
         build.run(input, &artifacts, &progress);
-        let cluster = build.into_cluster();
+        let mut cluster = build.into_cluster();
+        if let Some(external) = input.external.without_applied(|object| cluster.applies(object)) {
+            let input = Input { external: &external, ..*input };
+            let mut build = ClusterBuild::start(&clusters[index], FluxVersion::default(), &input, &artifacts);
+            build.run(&input, &artifacts, &progress);
+            cluster = build.into_cluster();
+        }
         let result = input.renderer.run_on_free_core(|| process(&cluster));
         (index, cluster, result)
     });

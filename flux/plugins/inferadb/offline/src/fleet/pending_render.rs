@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::render::{PreparedBuild, Rendered, Renderer};
 use crate::sources::Artifact;
 
@@ -11,6 +11,8 @@ pub(super) struct PendingRender {
     /// The key under which the artifact stores the result for other clusters.
     pub(super) key: String,
     pub(super) build: PreparedBuild,
+    /// What Flux would find in the folder, and this build cannot.
+    pub(super) gaps: Vec<Error>,
 }
 
 impl PendingRender {

@@ -108,7 +108,7 @@ impl SettledRoot {
         let instance = objects.iter().find_map(FluxInstance::from_object);
         let find = |id: &ObjectId| objects.iter().find(|object| object.id() == *id);
         let (kustomization, source, flux) = match (&cluster.definition, instance) {
-            (Definition::Manifest(SyncManifest::Instance(_)) | Definition::Assumed, Some(instance)) => {
+            (Definition::Manifest(SyncManifest::Instance(_)) | Definition::Assumed { .. }, Some(instance)) => {
                 let created = SettledRoot::of_instance(&instance, input)?;
                 (created.kustomization, created.source, created.flux.or(flux))
             }

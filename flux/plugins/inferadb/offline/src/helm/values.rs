@@ -8,7 +8,7 @@ use super::strvals;
 use crate::decoys;
 use crate::error::{Error, Result};
 use crate::field_path::PathSegment;
-use crate::flux_version::PLACEHOLDER;
+use crate::placeholder::PLACEHOLDER;
 use crate::sops;
 use crate::variables::ConfigStore;
 use crate::yaml;

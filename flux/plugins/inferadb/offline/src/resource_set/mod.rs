@@ -5,12 +5,11 @@
 mod copies;
 mod inputs;
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 use serde_json::Value;
 
 use crate::error::{Error, Result};
-use crate::fleet::Built;
 use crate::go_template::{self, Template, TemplateError};
 use crate::object::{KUSTOMIZE_GROUP, Object, ObjectId};
 use crate::variables::ConfigStore;
@@ -18,8 +17,13 @@ use crate::yaml;
 pub(crate) use copies::copy_source;
 pub(crate) use inputs::{MissingProviders, Providers, missing_providers};
 
-/// Returns the objects of a ResourceSet. `decoy` is the same ResourceSet with other values for secrets, if it contains any.
-pub(crate) fn build(set: &Object, decoy: Option<&Value>, providers: &Providers, config: &ConfigStore) -> Result<Built> {
+/// Returns the objects of a ResourceSet, each with its decoy. `decoy` is the same ResourceSet with other values for secrets, if it contains any.
+pub(crate) fn build(
+    set: &Object,
+    decoy: Option<&Value>,
+    providers: &Providers,
+    config: &ConfigStore,
+) -> Result<Vec<(Object, Option<Value>)>> {
     let objects = render(set, providers)?;
     let decoys = match decoy.map(|decoy| render(&Object(decoy.clone()), providers)) {
         None => vec![None; objects.len()],
@@ -29,9 +33,7 @@ pub(crate) fn build(set: &Object, decoy: Option<&Value>, providers: &Providers, 
         // Null marks a whole object as secret.
         Some(_) => vec![Some(Value::Null); objects.len()],
     };
-    let (objects, decoys) =
-        objects.into_iter().zip(decoys).map(|(object, decoy)| copies::copy_data(object, decoy, config)).unzip();
-    Ok(Built { objects, decoys, used_variables: BTreeSet::new(), kept: BTreeSet::new(), gaps: Vec::new() })
+    Ok(objects.into_iter().zip(decoys).map(|(object, decoy)| copies::copy_data(object, decoy, config)).collect())
 }
 
 fn render(set: &Object, providers: &Providers) -> Result<Vec<Object>> {

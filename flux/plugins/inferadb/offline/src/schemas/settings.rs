@@ -66,6 +66,11 @@ impl Settings {
         let version = self.kubernetes.get(cluster).or(self.kubernetes.get(DEFAULT)).map_or(KUBERNETES_VERSION, String::as_str);
         version.trim_start_matches('v').split(['.', '-', '+']).take(2).collect::<Vec<_>>().join(".")
     }
+
+    /// Returns the minor version of Kubernetes 1 in a cluster.
+    pub(crate) fn kubernetes_minor(&self, cluster: &str) -> u32 {
+        self.kubernetes(cluster).rsplit('.').next().and_then(|minor| minor.parse().ok()).unwrap_or(u32::MAX)
+    }
 }
 
 fn version(node: &Node) -> Result<String> {

@@ -172,7 +172,7 @@ fn validate_checks_rendered_objects() {
 #[test]
 #[ignore = "needs kustomize, helm and charts"]
 fn cilium_equals_the_manifests_in_the_machine_configuration() {
-    let built = crate::repo::build_this_repository(&["--vars", "flux/bootstrap.yaml", "prod-nyc1"]);
+    let built = crate::repo::build_this_repository(&["prod-nyc1"]);
     let releases = kustomization(&built, "prod-nyc1", "controllers")["releases"].as_array().unwrap();
     let cilium = releases.iter().find(|one| one["name"] == "cilium").unwrap();
     assert!(cilium["objects"].is_array(), "{cilium:#}");

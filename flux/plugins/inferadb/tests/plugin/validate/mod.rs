@@ -1,8 +1,15 @@
 //! `flux inferadb validate`, on a small repository: `rules` breaks each rule and expects one finding, `reports` tests the output.
 
+mod active_regions;
+mod artifacts;
+mod created_objects;
 mod fixture;
+mod flux_kinds;
+mod manifests;
+mod not_checked;
 mod reports;
 mod rules;
+mod settings;
 mod working_fleets;
 
 use crate::repo::{Ran, Repo};

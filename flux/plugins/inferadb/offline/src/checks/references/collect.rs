@@ -3,9 +3,8 @@
 use serde_json::Value;
 
 use super::ReferenceType;
-use crate::artifact_generator;
 use crate::field_path::{PathSegment, parse_path, value_at, visit_values};
-use crate::object::{FLUX_SOURCE_GROUP, Object};
+use crate::object::{FLUX_GENERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
 
 pub(super) struct Reference {
     pub(super) reference_type: ReferenceType,
@@ -23,6 +22,7 @@ pub(super) fn collect(object: &Object) -> Vec<Reference> {
     let mut collector = Collector { object, references: Vec::new() };
     match (object.group(), object.kind()) {
         (group, _) if group.ends_with("toolkit.fluxcd.io") => collector.add_flux_references(),
+        (FLUX_GENERATOR_GROUP, "ArtifactGenerator") => collector.add_generator_sources(),
         ("cert-manager.io", "Certificate") => collector.add_issuer(),
         ("gateway.networking.k8s.io", kind) if kind.ends_with("Route") => collector.add_gateways(),
         ("", "PersistentVolumeClaim") => collector.add_storage_class("spec.storageClassName"),
@@ -46,7 +46,6 @@ pub(super) fn other_namespaces(object: &Object) -> Vec<(&str, Vec<PathSegment>)>
         ("notification.toolkit.fluxcd.io", "Alert") => "spec.eventSources",
         ("notification.toolkit.fluxcd.io", "Receiver") => "spec.resources",
         ("image.toolkit.fluxcd.io", "ImagePolicy") => "spec.imageRepositoryRef",
-        (artifact_generator::GROUP, "ArtifactGenerator") => "spec.sources",
         _ => return Vec::new(),
     };
     let paths = match value_at(&object.0, &parse_path(field)).as_array() {
@@ -163,7 +162,20 @@ impl<'o> Collector<'o> {
         }
     }
 
+    fn add_generator_sources(&mut self) {
+        for (index, source) in self.at("spec.sources").as_array().into_iter().flatten().enumerate() {
+            let kind = (FLUX_SOURCE_GROUP, source["kind"].as_str().unwrap_or_default());
+            let namespace = source["namespace"].as_str().unwrap_or(self.object.namespace());
+            self.add(ReferenceType::Source, kind, namespace, &source["name"], parse_path(&format!("spec.sources.{index}.name")));
+        }
+    }
+
     fn add_flux_sources(&mut self) {
+        for (index, include) in self.at("spec.include").as_array().into_iter().flatten().enumerate() {
+            let (kind, path) =
+                ((FLUX_SOURCE_GROUP, "GitRepository"), parse_path(&format!("spec.include.{index}.repository.name")));
+            self.add(ReferenceType::Source, kind, self.object.namespace(), &include["repository"]["name"], path);
+        }
         let is_automation = self.object.is("image.toolkit.fluxcd.io", "ImageUpdateAutomation");
         for path in ["spec.sourceRef", "spec.chart.spec.sourceRef", "spec.chartRef"] {
             let reference = self.at(path);

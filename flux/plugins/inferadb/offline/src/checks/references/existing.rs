@@ -3,29 +3,36 @@
 use std::collections::BTreeSet;
 
 use super::{Reference, ReferenceType};
-use crate::checks::subjects;
-use crate::created_secrets::created_secret;
+use crate::checks::{Context, subjects};
+use crate::created_objects::CreatedObjects;
 use crate::fleet::{Cluster, source_id};
-use crate::object::{Object, ObjectId};
+use crate::object::{FLUX_SOURCE_GROUP, ObjectId};
 
-/// Objects by group, kind, namespace and name.
-pub(super) struct ExistingObjects(BTreeSet<(String, String, String, String)>);
+#[derive(Default)]
+pub(super) struct ExistingObjects {
+    /// By group, kind, namespace and name.
+    objects: BTreeSet<(String, String, String, String)>,
+    created: CreatedObjects,
+}
 
 impl ExistingObjects {
     /// Includes objects that Kubernetes, Flux and other controllers create.
-    pub(super) fn of(cluster: &Cluster, external_objects: &[Object]) -> Self {
-        let mut existing = ExistingObjects(BTreeSet::new());
+    pub(super) fn of(cluster: &Cluster, context: &Context<'_>) -> Self {
+        let mut existing = ExistingObjects::default();
+        for source in context.source_overrides.keys() {
+            if let [kind, namespace, name] = source.split('/').collect::<Vec<_>>()[..] {
+                existing.add(FLUX_SOURCE_GROUP, kind, namespace, name);
+            }
+        }
         let roots = cluster.kustomizations.iter().filter(|applier| applier.parent.is_none()).map(|root| &root.object);
         for root in roots.clone() {
             // Created with the root Kustomization, by Flux Operator or `flux bootstrap`.
             let ObjectId { group, kind, namespace, name } = source_id(root);
             existing.add(&group, &kind, &namespace, &name);
         }
-        for object in subjects(cluster).map(|subject| subject.object).chain(roots).chain(external_objects) {
+        for object in subjects(cluster).map(|subject| subject.object).chain(roots).chain(&context.external.objects) {
             existing.add(object.group(), object.kind(), object.namespace(), object.name());
-            if let Some(name) = created_secret(object) {
-                existing.add("", "Secret", object.namespace(), name);
-            }
+            existing.created.add(object);
             if object.is("", "PersistentVolume") {
                 // A claim can bind to it without a StorageClass of that name.
                 existing.add(
@@ -35,10 +42,6 @@ impl ExistingObjects {
                     object.0["spec"]["storageClassName"].as_str().unwrap_or_default(),
                 );
             }
-            if object.is("", "Namespace") {
-                existing.add("", "ServiceAccount", object.name(), "default");
-                existing.add("", "ConfigMap", object.name(), "kube-root-ca.crt");
-            }
         }
         for name in ["system-cluster-critical", "system-node-critical"] {
             existing.add("scheduling.k8s.io", "PriorityClass", "", name);
@@ -47,13 +50,17 @@ impl ExistingObjects {
     }
 
     fn add(&mut self, group: &str, kind: &str, namespace: &str, name: &str) {
-        self.0.insert((group.to_owned(), kind.to_owned(), namespace.to_owned(), name.to_owned()));
+        self.objects.insert((group.to_owned(), kind.to_owned(), namespace.to_owned(), name.to_owned()));
     }
 
     pub(super) fn contains(&self, reference: &Reference) -> bool {
         let Reference { group, kind, namespace, name, .. } = reference;
-        let is_in = |namespace: &str| self.0.contains(&(group.clone(), kind.clone(), namespace.to_owned(), name.clone()));
-        // Clients ignore the namespace of a cluster-scoped object.
-        is_in(namespace) || (reference.reference_type == ReferenceType::HealthCheck && is_in(""))
+        let is_in = |namespace: &str| self.objects.contains(&(group.clone(), kind.clone(), namespace.to_owned(), name.clone()));
+        let is_in_every_namespace =
+            matches!((kind.as_str(), name.as_str()), ("ServiceAccount", "default") | ("ConfigMap", "kube-root-ca.crt"));
+        is_in(namespace)
+            || (group.is_empty() && (is_in_every_namespace || self.created.contains(kind, namespace, name)))
+            // Clients ignore the namespace of a cluster-scoped object.
+            || (reference.reference_type == ReferenceType::HealthCheck && is_in(""))
     }
 }

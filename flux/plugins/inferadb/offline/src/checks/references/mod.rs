@@ -3,7 +3,11 @@
 mod collect;
 mod existing;
 
-use super::{Checker, Violation, subjects};
+use super::{Checker, Subject, Violation, subjects, unknown_origin};
+use crate::error::Error;
+use crate::field_path::parse_path;
+use crate::fleet::Applier;
+use crate::placeholder::PLACEHOLDER;
 use collect::{Reference, collect, other_namespaces};
 use existing::ExistingObjects;
 
@@ -21,6 +25,22 @@ pub(super) enum ReferenceType {
     StorageClass,
 }
 
+impl ReferenceType {
+    fn rule(self) -> &'static str {
+        match self {
+            ReferenceType::Source => "source",
+            ReferenceType::Secret => "secret",
+            ReferenceType::ConfigMap => "config-map",
+            ReferenceType::ServiceAccount => "service-account",
+            ReferenceType::HealthCheck => "health-check",
+            ReferenceType::Issuer => "issuer",
+            ReferenceType::Gateway => "gateway",
+            ReferenceType::PriorityClass => "priority-class",
+            ReferenceType::StorageClass => "storage-class",
+        }
+    }
+}
+
 /// References to objects that do not exist, in all clusters.
 pub(super) type MissingReferences<'c> = Vec<(ReferenceType, Violation<'c>)>;
 
@@ -33,7 +53,7 @@ pub(super) fn find_missing<'c>(checker: &Checker<'c>, reference_type: ReferenceT
 fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
     let mut missing = Vec::new();
     for cluster in checker.context.clusters {
-        let existing = ExistingObjects::of(cluster, checker.context.external_objects);
+        let existing = ExistingObjects::of(cluster, checker.context);
         for subject in subjects(cluster) {
             for (namespace, path) in
                 other_namespaces(subject.object).into_iter().filter(|_| cluster.flux.forbids_other_namespaces)
@@ -44,32 +64,62 @@ fn find_all_missing<'c>(checker: &Checker<'c>) -> MissingReferences<'c> {
                 missing.push((ReferenceType::Source, checker.violation(subject, &path, message)));
             }
             for reference in collect(subject.object).into_iter().filter(|reference| !reference.name.is_empty()) {
-                // A Kustomization with such a source fails to build.
-                let is_forbidden = reference.reference_type == ReferenceType::Source
-                    && cluster.flux.forbids_other_namespaces
-                    && reference.namespace != subject.object.namespace()
-                    && !subject.object.is_flux_kustomization();
-                // Where a Kustomization fails, the objects that it would add are unknown.
-                if !is_forbidden && (!cluster.is_complete() || existing.contains(&reference)) {
-                    continue;
-                }
-                let Reference { reference_type, kind, namespace, name, path, .. } = reference;
-                if !is_forbidden && cluster.sources.is_generated(&format!("{kind}/{namespace}/{name}")) {
-                    continue;
-                }
-                let id = if namespace.is_empty() { name } else { format!("{namespace}/{name}") };
-                let message = if is_forbidden {
-                    format!(
-                        "{kind} `{id}` is in another namespace, and this cluster forbids such references. Use a source in the same namespace."
-                    )
-                } else {
-                    format!(
-                        "{kind} `{id}` does not exist. Correct the name. If the object is created outside this repository, pass its manifest with `--vars FILE`."
-                    )
-                };
-                missing.push((reference_type, checker.violation(subject, &path, message)));
+                missing.extend(
+                    check(checker, subject, &reference, &existing).map(|violation| (reference.reference_type, violation)),
+                );
             }
         }
     }
     missing
+}
+
+fn check<'c>(
+    checker: &Checker<'c>,
+    subject: Subject<'c>,
+    reference: &Reference,
+    existing: &ExistingObjects,
+) -> Option<Violation<'c>> {
+    let Subject { cluster, object, .. } = subject;
+    let Reference { reference_type, kind, namespace, name, path, .. } = reference;
+    let id = if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") };
+    let is_source = *reference_type == ReferenceType::Source;
+    // A Kustomization with such a source fails to build.
+    if is_source && cluster.flux.forbids_other_namespaces && namespace != object.namespace() && !object.is_flux_kustomization() {
+        let message = format!(
+            "{kind} `{id}` is in another namespace, and this cluster forbids such references. Use a source in the same namespace."
+        );
+        return Some(checker.violation(subject, path, message));
+    }
+    if existing.contains(reference)
+        || cluster.sources.is_generated(&format!("{kind}/{id}"))
+        || is_settled_by_build(checker, subject, reference)
+    {
+        return None;
+    }
+    if name.contains(PLACEHOLDER)
+        && cluster.appliers().flat_map(Applier::gaps).any(|gap| matches!(gap, Error::UnknownSecret { .. }))
+    {
+        checker.not_checked(reference_type.rule(), cluster, object, format!("only the cluster knows the name of a {kind}"));
+        return None;
+    }
+    let message = format!(
+        "{kind} `{id}` does not exist. Correct the name. If the object is created outside this repository, pass its manifest with `--vars FILE`."
+    );
+    Some(checker.violation(subject, path, message).unless(unknown_origin(cluster, is_source.then_some(object)).as_deref()))
+}
+
+/// Whether the build of a Kustomization has reported that the object is missing, or was given the variables that it would have.
+fn is_settled_by_build(checker: &Checker<'_>, subject: Subject<'_>, reference: &Reference) -> bool {
+    let Some(applier) = subject.cluster.kustomizations.iter().find(|applier| applier.object.id() == subject.object.id()) else {
+        return false;
+    };
+    let is_for_variables = reference.path.starts_with(&parse_path("spec.postBuild.substituteFrom"));
+    match &applier.outcome {
+        Ok(built) => {
+            is_for_variables && checker.context.external.variables.iter().any(|(name, _)| built.used_variables.contains(name))
+        }
+        Err(Error::NoSource(_)) => reference.reference_type == ReferenceType::Source,
+        Err(Error::NoVariables { name, .. }) => is_for_variables && *name == reference.name,
+        Err(_) => false,
+    }
 }

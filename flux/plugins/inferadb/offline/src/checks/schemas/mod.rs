@@ -2,6 +2,7 @@
 //! of a JSON schema, as the API server uses it too.
 
 mod files;
+mod flux_fields;
 mod messages;
 mod metadata;
 mod tolerated;
@@ -12,9 +13,10 @@ use std::rc::Rc;
 use jsonschema::Validator;
 use serde_json::Value;
 
-use super::{Checker, Subject, Violation, subjects, versions};
+use super::{Checker, Subject, Violation, api_versions, subjects};
 use crate::crd::{self, Definition, Definitions, Version};
-use crate::field_path::{PathSegment, parse_path};
+use crate::field_path::{PathSegment, format_path, parse_path};
+use crate::flux_version::NEWEST;
 use crate::object::Object;
 pub(crate) use files::JsonSchemas;
 pub(super) use files::parse_schema;
@@ -100,12 +102,19 @@ impl<'c> Pass<'_, 'c> {
             Ok(Some(Definition::Version(version))) => {
                 let object = version.with_defaults(&object.0);
                 // Rules often compare values, and all placeholders are equal.
-                if self.matches_definition(subject, &version, &object) && !tolerated::is_unknown(&object, true) {
+                if !self.matches_definition(subject, &version, &object) {
+                    return;
+                }
+                if tolerated::is_unknown(&object, true) {
+                    if version.schema.has_rules() {
+                        self.not_checked("crd-rule", subject, "only the cluster knows some of its values");
+                    }
+                } else {
                     self.valid_custom_resources.push(CustomResource { subject, version, object });
                 }
             }
             // The rule `deprecated-api` reports these.
-            Ok(Some(Definition::OtherVersions(_))) if versions::is_outdated(object) => {}
+            Ok(Some(Definition::OtherVersions(_))) if api_versions::is_removed(self.checker, subject.cluster, object) => {}
             Ok(Some(Definition::OtherVersions(served))) => {
                 let message = format!("`apiVersion`: the CustomResourceDefinition only serves {}", served.join(", "));
                 let violation = self.checker.violation(subject, &parse_path("apiVersion"), message);
@@ -114,7 +123,14 @@ impl<'c> Pass<'_, 'c> {
                     let spec = &definition.0["spec"];
                     spec["group"] == object.group() && spec["names"]["kind"] == object.kind()
                 });
-                self.results.invalid_objects.push(if is_own { violation } else { violation.strict() });
+                if is_own {
+                    return self.results.invalid_objects.push(violation);
+                }
+                self.not_checked("schema", subject, format!("the available definition does not serve {}", object.api_version()));
+                // The rule `deprecated-api` reports old ones.
+                if !api_versions::is_old(object) && !self.check_flux_fields(subject) {
+                    self.results.invalid_objects.push(violation.strict());
+                }
             }
             Ok(None) => self.check_json_schema(subject, schemas, definitions),
             Err(error) => self.report_missing_schema(subject, error.to_string()),
@@ -123,6 +139,37 @@ impl<'c> Pass<'_, 'c> {
 
     fn report(&mut self, subject: Subject<'c>, path: &[PathSegment], message: String) {
         self.results.invalid_objects.push(self.checker.violation(subject, path, message));
+    }
+
+    fn not_checked(&self, rule: &'static str, subject: Subject<'c>, reason: impl Into<String>) {
+        self.checker.not_checked(rule, subject.cluster, subject.object, reason);
+    }
+
+    /// Whether a value that does not match may be valid in the cluster.
+    fn tolerates(&self, subject: Subject<'c>, pointer: &str) -> bool {
+        let is_strict = self.checker.context.rules.is_strict;
+        if subject.object.0.pointer(pointer).is_some_and(|value| value.is_string() && tolerated::is_unknown(value, is_strict)) {
+            self.not_checked("schema", subject, format!("only the cluster knows {}", field_name(&parse_pointer(pointer))));
+            return true;
+        }
+        tolerated::is_tolerated(subject.object, pointer)
+    }
+
+    /// Compares an object with our own table of Flux's kinds. Returns whether the table has an answer.
+    fn check_flux_fields(&mut self, subject: Subject<'c>) -> bool {
+        let Some(mismatches) = flux_fields::check(subject.object).filter(|_| !api_versions::is_old(subject.object)) else {
+            return false;
+        };
+        for flux_fields::Mismatch { path, message, is_unknown } in mismatches {
+            let pointer = format!("/{}", format_path(&path).replace('.', "/"));
+            let is_tolerated = !is_unknown && self.tolerates(subject, &pointer);
+            let is_newer = subject.cluster.flux.minor() > NEWEST;
+            let doubt = is_newer.then_some("The cluster has a newer Flux than this plugin knows, which may accept it.");
+            self.results
+                .invalid_objects
+                .extend((!is_tolerated).then(|| self.checker.violation(subject, &path, message).unless(doubt)));
+        }
+        true
     }
 
     fn report_missing_schema(&mut self, subject: Subject<'c>, message: String) {
@@ -142,10 +189,7 @@ impl<'c> Pass<'_, 'c> {
 
     fn matches_schema(&mut self, subject: Subject<'c>, schema: &Validator, object: &Value) -> bool {
         let mut errors = messages::schema_errors(schema, object);
-        let is_strict = self.checker.context.rules.is_strict;
-        errors.retain(|(pointer, _)| {
-            !metadata::is_checked_here(pointer) && !tolerated::is_tolerated(subject.object, pointer, is_strict)
-        });
+        errors.retain(|(pointer, _)| !metadata::is_checked_here(pointer) && !self.tolerates(subject, pointer));
         for (pointer, message) in &errors {
             let path = parse_pointer(pointer);
             self.report(subject, &path, format!("{}: {message}", field_name(&path)));
@@ -159,9 +203,6 @@ impl<'c> Pass<'_, 'c> {
         if let Some(kind) = schemas.crds.suggest_kind(definitions, object, differs_in_case) {
             return self.report_misspelled_kind(subject, &kind);
         }
-        if schemas.is_empty() {
-            return;
-        }
         match schemas.json.find(object) {
             // Files of schemas have lower-case names, but the API server distinguishes case.
             Ok(Some(_)) if is_lower_case_built_in(object) => {
@@ -169,12 +210,18 @@ impl<'c> Pass<'_, 'c> {
                 self.report(subject, &parse_path("kind"), message);
             }
             Ok(Some(schema)) => _ = self.matches_schema(subject, &schema, &object.0),
+            // `--require-schemas` asks for the CEL rules too, which the table lacks.
+            Ok(None) if self.check_flux_fields(subject) && !context.require_schemas => {}
+            Ok(None) if schemas.is_empty() => {
+                self.not_checked("schema", subject, "there are no schemas. Run `flux inferadb schemas`.");
+            }
             Ok(None) => {
                 let similar = schemas.json.find_similar_kind(object);
                 if let Some(kind) = similar.or_else(|| schemas.crds.suggest_kind(definitions, object, is_misspelled)) {
                     return self.report_misspelled_kind(subject, &kind);
                 }
                 let kind = format!("{} {}", object.api_version(), object.kind());
+                self.not_checked("schema", subject, format!("there is no schema for {kind}"));
                 *self.results.kinds_without_schema.entry(kind.clone()).or_default() += 1;
                 if context.rules.requires_schemas(context.require_schemas) && !context.has_missing_downloads {
                     let message = format!(
@@ -217,6 +264,7 @@ impl<'c> Pass<'_, 'c> {
                 let message = format!("`flux inferadb` cannot evaluate a validation in the CustomResourceDefinition: {rule}");
                 self.report_missing_schema(subject, message);
             }
+            self.not_checked("crd-rule", subject, format!("`flux inferadb` cannot evaluate {rule}"));
             self.results.unsupported_crd_rules.entry(kind.clone()).or_default().insert(rule);
         }
     }

@@ -2,19 +2,18 @@
 
 use serde_json::Value;
 
-use crate::flux_version::PLACEHOLDER;
 use crate::object::Object;
+use crate::placeholder::PLACEHOLDER;
 
 /// Flux Operator adds its kinds to the definitions of Alerts and Receivers.
 const KINDS_OF_FLUX_OPERATOR: [&str; 3] = ["FluxInstance", "ResourceSet", "ResourceSetInputProvider"];
 
-/// Whether the value at a JSON pointer is valid in the cluster, or may be.
-pub(super) fn is_tolerated(object: &Object, pointer: &str, is_strict: bool) -> bool {
+/// Whether the value at a JSON pointer is valid in the cluster.
+pub(super) fn is_tolerated(object: &Object, pointer: &str) -> bool {
     let Some(value) = object.0.pointer(pointer) else { return false };
     let parent = pointer.rsplit('/').nth(1).unwrap_or_default();
-    is_unknown(value, is_strict)
-        // Kubernetes reads a number as a quantity.
-        || (value.is_number() && matches!(parent, "limits" | "requests"))
+    // Kubernetes reads a number as a quantity.
+    (value.is_number() && matches!(parent, "limits" | "requests"))
         || (object.group() == "notification.toolkit.fluxcd.io"
             && value.as_str().is_some_and(|kind| KINDS_OF_FLUX_OPERATOR.contains(&kind)))
 }

@@ -10,8 +10,8 @@ use super::fleet_builder::FleetBuilder;
 use crate::cli::{GraphArgs, GraphOutput};
 use crate::error::{Error, Result};
 use crate::fleet::Applier;
-use crate::graph::{Graph, describe_cycle, describe_missing};
-use crate::output::{print, print_error};
+use crate::graph::{Graph, Node, describe_cycle, describe_missing};
+use crate::output::{print, print_error, print_warning};
 use crate::tree::Tree;
 
 pub(super) fn run(args: &GraphArgs) -> Result<Status> {
@@ -32,10 +32,12 @@ pub(super) fn run(args: &GraphArgs) -> Result<Status> {
     let mut errors = Vec::new();
     for (cluster, graph) in clusters.iter().zip(&graphs) {
         let failures = cluster.kustomizations.iter().filter(|one| !one.is_skipped()).filter_map(Applier::failure);
-        // What is not rendered may contain them.
         let knows_all = cluster.kustomizations.iter().all(Applier::is_complete);
-        let missing = graph.missing_dependencies().into_iter().filter(|_| knows_all);
-        let missing = missing.map(|(node, dependency)| format!("{} {}", node.id, describe_missing(dependency)));
+        let describe = |(node, dependency): (&Node, &str)| format!("{} {}", node.id, describe_missing(dependency));
+        let mut missing: Vec<String> = graph.missing_dependencies().into_iter().map(describe).collect();
+        for message in missing.extract_if(.., |_| !knows_all) {
+            print_warning(&format!("{}: {message} It may come from a Kustomization that is not fully rendered.", cluster.name));
+        }
         let cycles = graph.cycles().into_iter().map(|cycle| describe_cycle(&cycle));
         errors.extend(failures.chain(missing).chain(cycles).map(|error| format!("{}: {error}", cluster.name)));
     }

@@ -7,12 +7,14 @@ use super::fleet_builder::{FleetBuilder, print_skipped};
 use super::{Status, releases};
 use crate::checks::{self, Context, RULES, Rule, RuleSelection};
 use crate::cli::{RenderReleases, ValidateArgs, ValidateOutput};
+use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::escape::escape_line;
 use crate::fleet::Cluster;
-use crate::output::{has_colors, print, print_message};
-use crate::schemas::SchemaFolder;
+use crate::output::{has_colors, print, print_message, print_warning};
+use crate::schemas::{SchemaFolder, Settings};
 use crate::tree::Tree;
+use crate::unreached;
 
 pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     if args.rules {
@@ -26,17 +28,25 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Never, false)?;
     let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
     clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
-    let schemas = schemas::find(args, &tree, &clusters)?;
+    let settings = Settings::read(&tree, args.releases.kube_version.as_deref())?;
+    let schemas = schemas::find(args, &settings, &clusters)?;
+    let is_built = |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
+    let is_selection = !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
+    let has_all_clusters =
+        !is_selection || (clusters::find(&tree, &[]).iter().chain(&builder.find_clusters(&tree))).all(is_built);
     let report = checks::run(&Context {
         rules: &rules,
         clusters: &clusters,
-        has_all_clusters: args.clusters.is_empty(),
+        has_all_clusters,
         tree: &tree,
         schemas: &schemas.clusters,
         has_missing_downloads: schemas.missing.is_some(),
         charts: &releases::local_charts(&args.releases, SchemaFolder::of_user()),
         require_schemas: args.require_schemas,
-        external_objects: &builder.external_values.objects,
+        settings: &settings,
+        external: &builder.external_values.with_settings(&tree)?,
+        source_overrides: &builder.source_overrides()?,
+        unreached: &if has_all_clusters { unreached::find(&tree, &clusters) } else { Vec::new() },
     });
     print(&match args.output {
         ValidateOutput::Text => report::text(&report, args.waived, has_colors()),
@@ -44,7 +54,11 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         ValidateOutput::Sarif => report::sarif(&report),
         ValidateOutput::Github => report::github(&report),
     });
+    if args.not_checked && args.output == ValidateOutput::Text {
+        print(&report::not_checked(&report));
+    }
     print_skipped(&clusters);
+    report::warnings(&report).for_each(|warning| print_warning(&warning));
     print_message(&escape_line(&report::summary(&report, schemas.missing.as_deref())));
     if let Some(missing) = schemas.missing.filter(|_| rules.requires_schemas(args.require_schemas)) {
         return Err(Error::Usage(format!("validation is incomplete: {missing}")));

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use crate::checks::{Finding, RULES, Report};
+use crate::checks::{Finding, NotChecked, RULES, Report};
 use crate::escape::{escape_line, escape_lines};
 
 /// Formats one finding per line, as compilers do.
@@ -19,6 +19,23 @@ pub(super) fn text(report: &Report, with_waived: bool, has_colors: bool) -> Stri
     }
     if with_waived {
         format_waived(&mut out, &report.waived);
+    }
+    out
+}
+
+/// Formats each warning as one line.
+pub(super) fn warnings(report: &Report) -> impl Iterator<Item = String> {
+    report.warnings.iter().map(|warning| {
+        let Finding { location, rule, object, message, .. } = warning;
+        escape_line(&format!("{}:{}: {rule}: {object}: {message}{}", location.file, location.line, clusters(warning)))
+    })
+}
+
+/// Formats one line for each object and rule that could not check it.
+pub(super) fn not_checked(report: &Report) -> String {
+    let mut out = String::new();
+    for NotChecked { object, rule, reason, clusters } in &report.not_checked {
+        let _ = writeln!(out, "{}", escape_line(&format!("not checked: {rule}: {object}: {reason} [{}]", clusters.join(", "))));
     }
     out
 }
@@ -40,7 +57,7 @@ fn format_waived(out: &mut String, findings: &[Finding]) {
 }
 
 fn clusters(finding: &Finding) -> String {
-    format!(" [{}]", finding.clusters.join(", "))
+    if finding.clusters.is_empty() { String::new() } else { format!(" [{}]", finding.clusters.join(", ")) }
 }
 
 /// Summarizes the report in one line, with everything that was not checked.
@@ -51,6 +68,9 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>) -> String 
         plural(report.findings.len(), "finding"),
         report.waived.len()
     );
+    if !report.warnings.is_empty() {
+        let _ = write!(out, ", {}", plural(report.warnings.len(), "warning"));
+    }
     if let Some(missing) = missing_schemas {
         let _ = write!(out, "; {missing}");
     }
@@ -69,8 +89,13 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>) -> String 
             keys(&report.unavailable_charts)
         );
     }
-    if !report.incomplete_clusters.is_empty() {
-        let _ = write!(out, "; references not checked in {} (not fully rendered)", report.incomplete_clusters.join(", "));
+    if !report.has_all_clusters {
+        out.push_str("; rules that need all clusters not checked");
+    }
+    let partly: BTreeSet<(&String, &String)> =
+        report.not_checked.iter().flat_map(|one| one.clusters.iter().map(move |cluster| (cluster, &one.object))).collect();
+    if !partly.is_empty() {
+        let _ = write!(out, "; {} not fully checked, see `--not-checked`", plural(partly.len(), "object"));
     }
     out
 }
@@ -85,9 +110,14 @@ fn keys<V>(map: &BTreeMap<String, V>) -> String {
 
 pub(super) fn json(report: &Report) -> String {
     let findings = |findings: &[Finding]| findings.iter().map(finding_json).collect::<Vec<_>>();
+    let not_checked = report.not_checked.iter().map(|NotChecked { object, rule, reason, clusters }| {
+        json!({"rule": rule, "object": object, "reason": reason, "clusters": clusters})
+    });
     let report = json!({
         "findings": findings(&report.findings),
         "waived": findings(&report.waived),
+        "warnings": findings(&report.warnings),
+        "notChecked": not_checked.collect::<Vec<_>>(),
         "objects": report.objects,
         "withoutSchema": report.kinds_without_schema,
         "notEvaluated": report.unsupported_crd_rules,
@@ -113,10 +143,10 @@ fn finding_json(finding: &Finding) -> Value {
 
 /// Formats SARIF 2.1.0, for code scanning. Waived findings are suppressed results.
 pub(super) fn sarif(report: &Report) -> String {
-    let results = report.findings.iter().chain(&report.waived).map(|finding| {
+    let results = report.findings.iter().chain(&report.warnings).chain(&report.waived).map(|finding| {
         let mut result = json!({
             "ruleId": finding.rule,
-            "level": "error",
+            "level": level(finding),
             "message": {"text": format!("{}: {}{}", finding.object, finding.message, clusters(finding))},
             "locations": [{"physicalLocation": {
                 "artifactLocation": {"uri": uri(&finding.location.file)},
@@ -144,6 +174,10 @@ pub(super) fn sarif(report: &Report) -> String {
     format!("{report:#}\n")
 }
 
+fn level(finding: &Finding) -> &'static str {
+    if finding.is_warning { "warning" } else { "error" }
+}
+
 /// Encodes a path as a URI reference.
 fn uri(path: &str) -> String {
     path.bytes().fold(String::with_capacity(path.len()), |mut out, byte| {
@@ -161,11 +195,12 @@ pub(super) fn github(report: &Report) -> String {
     let data = |text: &str| escape_lines(text).replace('%', "%25").replace('\n', "%0A");
     let property = |text: &str| data(text).replace(':', "%3A").replace(',', "%2C");
     let mut out = String::new();
-    for finding in &report.findings {
+    for finding in report.findings.iter().chain(&report.warnings) {
         let message = format!("{}: {}{}", finding.object, finding.message, clusters(finding));
         let _ = writeln!(
             out,
-            "::error file={},line={},title={}::{}",
+            "::{} file={},line={},title={}::{}",
+            level(finding),
             property(&finding.location.file),
             finding.location.line,
             property(finding.rule),

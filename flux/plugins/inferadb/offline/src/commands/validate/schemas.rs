@@ -9,7 +9,6 @@ use crate::crd::Definitions;
 use crate::error::Result;
 use crate::fleet::Cluster;
 use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
-use crate::tree::Tree;
 
 pub(super) struct FleetSchemas {
     /// In the order of the clusters.
@@ -18,14 +17,13 @@ pub(super) struct FleetSchemas {
     pub(super) missing: Option<String>,
 }
 
-pub(super) fn find(args: &ValidateArgs, tree: &Tree, clusters: &[Cluster]) -> Result<FleetSchemas> {
-    let settings = Settings::read(tree, args.releases.kube_version.as_deref())?;
+pub(super) fn find(args: &ValidateArgs, settings: &Settings, clusters: &[Cluster]) -> Result<FleetSchemas> {
     let folder = SchemaFolder::of_user();
     let downloaded = folder.as_ref().filter(|folder| folder.is_downloaded());
     let mut read: BTreeMap<Locations, Rc<ClusterSchemas>> = BTreeMap::new();
     let (mut schemas, mut missing) = (Vec::new(), BTreeSet::new());
     for cluster in clusters {
-        let pins = pins_of(cluster, &settings);
+        let pins = pins_of(cluster, settings);
         missing.extend(pins.iter().filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin))).map(Pin::title));
         let locations = folder.as_ref().map(|folder| folder.locations(&pins)).unwrap_or_default();
         if !read.contains_key(&locations) {

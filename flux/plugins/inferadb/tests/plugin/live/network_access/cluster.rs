@@ -84,7 +84,7 @@ pub(crate) fn values_of<'v>(value: &'v Value, names: &[&str]) -> Vec<&'v Value> 
 pub(crate) fn all() -> &'static [Cluster] {
     static CLUSTERS: OnceLock<Vec<Cluster>> = OnceLock::new();
     CLUSTERS.get_or_init(|| {
-        let build = build_this_repository(&["--vars", "flux/bootstrap.yaml", "--releases", "auto"]);
+        let build = build_this_repository(&["--releases", "auto"]);
         let clusters: Vec<_> = items(&build["clusters"]).map(Cluster::parse).collect();
         assert_eq!(clusters.len(), std::fs::read_dir(repository().join("flux/clusters")).unwrap().count());
         clusters

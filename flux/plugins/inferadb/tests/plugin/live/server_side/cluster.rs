@@ -23,7 +23,7 @@ impl Cluster {
 
 /// Builds all clusters.
 pub(crate) fn all() -> Vec<Cluster> {
-    let built = build_this_repository(&["--vars", "flux/bootstrap.yaml", "--releases", "never"]);
+    let built = build_this_repository(&["--releases", "never"]);
     let list = |value: &Value| value.as_array().unwrap().clone();
     let objects = |cluster: &Value| list(&cluster["kustomizations"]).iter().flat_map(|one| list(&one["objects"])).collect();
     list(&built["clusters"])

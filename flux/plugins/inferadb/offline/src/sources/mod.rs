@@ -1,25 +1,29 @@
 //! A cluster's Flux sources, and the files in their artifacts. Nothing is downloaded: a source is this repository, a part of it
 //! that an ArtifactGenerator copies, or replaced by a local folder (`--source`).
+//!
+//! `checkout` selects the files of a source, `generator` copies those of an ExternalArtifact, and `artifact` holds the result.
+
+mod artifact;
+mod checkout;
+mod generator;
+mod name;
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use serde_json::{Value, json};
 
-use crate::artifact_generator;
 use crate::error::{Error, Result};
-use crate::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
-use crate::render::Rendered;
+use crate::object::{FLUX_GENERATOR_GROUP, FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object};
 use crate::tree::Tree;
+pub(crate) use artifact::{Artifact, Artifacts};
+use artifact::{ArtifactKey, Layout};
+pub(crate) use name::source_name;
 
-/// Returns `KIND/NAMESPACE/NAME` of the source that a reference selects. `namespace` is that of the object with the reference.
-pub(crate) fn source_name(reference: &Value, namespace: &str) -> String {
-    let text = |key: &str| reference[key].as_str().unwrap_or_default();
-    let namespace = reference["namespace"].as_str().unwrap_or(namespace);
-    format!("{}/{namespace}/{}", text("kind"), text("name"))
-}
+/// The number of sources that one source may include, directly or through others.
+const MAX_INCLUDES: usize = 64;
 
 /// A local folder that replaces a source.
 #[derive(Debug)]
@@ -31,85 +35,6 @@ pub(crate) struct SourceOverride {
 
 /// Overrides by `KIND/NAMESPACE/NAME` of the source.
 pub(crate) type SourceOverrides = BTreeMap<String, SourceOverride>;
-
-/// The files of a source. Also caches what was rendered from them, since clusters share most of their Kustomizations.
-pub(crate) struct Artifact {
-    pub(crate) tree: Tree,
-    key: ArtifactKey,
-    /// For a generated artifact: the path in this repository that each file comes from.
-    origins: BTreeMap<String, String>,
-    /// By the `spec` of the Kustomization.
-    rendered: Mutex<HashMap<String, Rendered>>,
-}
-
-impl Artifact {
-    pub(crate) fn rendered(&self, spec: &str) -> Option<Rendered> {
-        self.rendered.lock().unwrap_or_else(PoisonError::into_inner).get(spec).cloned()
-    }
-
-    pub(crate) fn add_rendered(&self, spec: String, rendered: &Rendered) {
-        self.rendered.lock().unwrap_or_else(PoisonError::into_inner).insert(spec, rendered.clone());
-    }
-
-    /// Returns the path in this repository that a file comes from.
-    pub(crate) fn repository_path(&self, file: &str) -> Option<String> {
-        match &self.key {
-            ArtifactKey::Repository { folder, .. } if folder.is_empty() => Some(file.to_owned()),
-            ArtifactKey::Repository { folder, .. } => Some(format!("{folder}/{file}")),
-            ArtifactKey::Generated { .. } => self.origins.get(file).cloned(),
-            ArtifactKey::Folder { .. } => None,
-        }
-    }
-
-    /// Makes the paths of files relative to the repository instead of the source. Files of other sources are dropped.
-    pub(crate) fn with_repository_paths(&self, mut rendered: Rendered) -> Rendered {
-        rendered.files = rendered.files.iter().filter_map(|file| self.repository_path(file)).collect();
-        for remote in &mut rendered.remote {
-            remote.path = self.repository_path(&remote.path).unwrap_or_else(|| remote.path.clone());
-        }
-        rendered
-    }
-
-    /// Makes the path in an error relative to the repository, or adds the folder of another source.
-    pub(crate) fn locate(&self, error: Error) -> Error {
-        error.with_path(|file| match &self.key {
-            ArtifactKey::Folder { path, .. } => format!("{path}/{file}"),
-            _ => self.repository_path(file).unwrap_or_else(|| file.to_owned()),
-        })
-    }
-}
-
-/// What determines the files of an artifact. `ignore` is the source's `spec.ignore`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum ArtifactKey {
-    /// A folder of this repository. Empty for all of it.
-    Repository { folder: String, ignore: Option<String> },
-    /// Another folder on this machine.
-    Folder { path: String, ignore: Option<String> },
-    /// Copied from other artifacts by an ArtifactGenerator.
-    Generated { operations: String, sources: Vec<(String, ArtifactKey)> },
-}
-
-/// The artifacts that all clusters share.
-#[derive(Default)]
-pub(crate) struct Artifacts(Mutex<HashMap<ArtifactKey, Arc<Artifact>>>);
-
-impl Artifacts {
-    fn get_or_create(
-        &self,
-        key: ArtifactKey,
-        create: impl FnOnce() -> Result<(Tree, BTreeMap<String, String>)>,
-    ) -> Result<Arc<Artifact>> {
-        let mut artifacts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(artifact) = artifacts.get(&key) {
-            return Ok(Arc::clone(artifact));
-        }
-        let (tree, origins) = create()?;
-        let artifact = Arc::new(Artifact { tree, key: key.clone(), origins, rendered: Mutex::default() });
-        artifacts.insert(key, Arc::clone(&artifact));
-        Ok(artifact)
-    }
-}
 
 /// A cluster's sources, each named by `KIND/NAMESPACE/NAME`.
 #[derive(Debug)]
@@ -136,7 +61,7 @@ impl Sources {
                 let key = format!("{kind}/{}/{}", object.namespace(), object.name());
                 self.specs.entry(key).or_insert_with(|| spec.clone());
             }
-            (artifact_generator::GROUP, "ArtifactGenerator") => self.generators.push(object.clone()),
+            (FLUX_GENERATOR_GROUP, "ArtifactGenerator") => self.generators.push(object.clone()),
             (FLUX_OPERATOR_GROUP, "FluxInstance") => {
                 // Flux Operator creates the root's source from this.
                 let sync = &spec["sync"];
@@ -149,12 +74,12 @@ impl Sources {
         }
     }
 
-    /// Whether the definition of a source is known. Otherwise, another Kustomization may add it.
+    /// Whether the definitions of a source and of those that it includes are known. Otherwise, a Kustomization may add them.
     pub(crate) fn contains(&self, source: &str, overrides: &SourceOverrides) -> bool {
-        source == self.root_source
-            || overrides.contains_key(source)
-            || self.specs.contains_key(source)
-            || self.is_generated(source)
+        let is_known =
+            |source: &str| source == self.root_source || overrides.contains_key(source) || self.specs.contains_key(source);
+        let includes = self.spec(source).map(|spec| checkout::selection(source, spec).includes).unwrap_or_default();
+        (is_known(source) || self.is_generated(source)) && includes.iter().all(|include| is_known(&include.source))
     }
 
     pub(crate) fn spec(&self, source: &str) -> Option<&Value> {
@@ -181,9 +106,7 @@ impl Sources {
     fn generators_of(&self, source: &str) -> impl Iterator<Item = &Object> {
         let parts = source.strip_prefix("ExternalArtifact/").and_then(|rest| rest.split_once('/'));
         let may_create = move |generator: &&Object| {
-            parts.is_some_and(|(namespace, name)| {
-                generator.namespace() == namespace && artifact_generator::may_create(generator, name)
-            })
+            parts.is_some_and(|(namespace, name)| generator.namespace() == namespace && generator::may_create(generator, name))
         };
         self.generators.iter().filter(may_create)
     }
@@ -196,27 +119,53 @@ impl Sources {
         overrides: &SourceOverrides,
         artifacts: &Artifacts,
     ) -> Result<Arc<Artifact>> {
-        let ignore = self.specs.get(source).and_then(|spec| spec["ignore"].as_str()).map(str::to_owned);
-        if let Some(SourceOverride { path, is_used }) = overrides.get(source) {
-            is_used.store(true, Ordering::Relaxed);
-            let key = ArtifactKey::Folder { path: path.display().to_string(), ignore: ignore.clone() };
-            let create = || Ok((Tree::from_folder(path)?.artifact(ignore.as_deref())?, BTreeMap::new()));
-            return artifacts.get_or_create(key, create);
-        }
-        for generator in self.generators_of(source) {
-            if let Some(artifact) = self.generated(source, generator, repository, overrides, artifacts)? {
-                return Ok(artifact);
+        if !overrides.contains_key(source) {
+            for generator in self.generators_of(source) {
+                if let Some(artifact) = self.generated(source, generator, repository, overrides, artifacts)? {
+                    return Ok(artifact);
+                }
             }
         }
-        if source != self.root_source && !self.is_this_repository(source) {
+        let mut includes_left = MAX_INCLUDES;
+        self.check_out(source, repository, overrides, artifacts, &mut includes_left)
+    }
+
+    /// Returns the artifact of a source that is this repository or a local folder.
+    fn check_out(
+        &self,
+        source: &str,
+        repository: &Tree,
+        overrides: &SourceOverrides,
+        artifacts: &Artifacts,
+        includes_left: &mut usize,
+    ) -> Result<Arc<Artifact>> {
+        let local = overrides.get(source);
+        if local.is_none() && source != self.root_source && !self.is_this_repository(source) {
             return Err(self.not_available(source));
         }
+        let mut selection = checkout::selection(source, self.spec(source).unwrap_or(&Value::Null));
+        let mut included = Vec::new();
+        for include in &mut selection.includes {
+            *includes_left = includes_left.checked_sub(1).ok_or_else(|| {
+                Error::Source(format!("it includes itself, or more than {MAX_INCLUDES} sources. Correct `spec.include`."))
+            })?;
+            let artifact = match self.check_out(&include.source, repository, overrides, artifacts, includes_left) {
+                // The rule `source` reports one that does not exist.
+                Err(Error::NotRendered(_) | Error::NoSource(_)) => None,
+                artifact => Some(artifact?),
+            };
+            include.key = artifact.as_ref().map(|artifact| artifact.key.clone());
+            included.push(artifact);
+        }
+        let select = |revision: &Tree| checkout::select(revision, &selection, &included);
+        if let Some(SourceOverride { path, is_used }) = local {
+            is_used.store(true, Ordering::Relaxed);
+            let key = ArtifactKey::Folder { path: path.display().to_string(), selection: selection.clone() };
+            return artifacts.get_or_create(key, || select(&Tree::from_folder(path)?));
+        }
         let folder = &self.root_folder;
-        let key = ArtifactKey::Repository { folder: folder.clone(), ignore: ignore.clone() };
-        artifacts.get_or_create(key, || {
-            let tree = if folder.is_empty() { repository } else { &repository.subtree(folder) };
-            Ok((tree.artifact(ignore.as_deref())?, BTreeMap::new()))
-        })
+        let key = ArtifactKey::Repository { folder: folder.clone(), selection: selection.clone() };
+        artifacts.get_or_create(key, || if folder.is_empty() { select(repository) } else { select(&repository.subtree(folder)) })
     }
 
     /// Returns an ExternalArtifact, or nothing if the generator does not create it.
@@ -229,20 +178,27 @@ impl Sources {
         artifacts: &Artifacts,
     ) -> Result<Option<Arc<Artifact>>> {
         let mut aliases = BTreeMap::new();
-        for (alias, used) in artifact_generator::sources(generator) {
+        for (alias, used) in generator::sources(generator) {
             // Generators can use each other's results, and even their own.
-            if self.generators_of(&used).flat_map(artifact_generator::sources).any(|(_, source)| self.is_generated(&source)) {
+            if self.generators_of(&used).flat_map(generator::sources).any(|(_, source)| self.is_generated(&source)) {
                 return Err(Error::NotRendered(format!(
                     "its source {source} comes from more than two ArtifactGenerators in a row, which is not supported. Pass a local folder with `--source {source}=DIR`."
                 )));
             }
-            aliases.insert(alias, self.artifact(&used, repository, overrides, artifacts)?);
+            let artifact = self.artifact(&used, repository, overrides, artifacts)?;
+            if let Some((path, included)) = artifact.unavailable().first() {
+                return Err(Error::Included { path: path.clone(), source_name: included.clone() });
+            }
+            aliases.insert(alias, artifact);
         }
         let name = source.rsplit('/').next().unwrap_or_default();
-        let Some(operations) = artifact_generator::operations(generator, name, &aliases)? else { return Ok(None) };
+        let Some(operations) = generator::operations(generator, name, &aliases)? else { return Ok(None) };
         let sources = aliases.iter().map(|(alias, artifact)| (alias.clone(), artifact.key.clone())).collect();
         let key = ArtifactKey::Generated { operations: Value::Array(operations.clone()).to_string(), sources };
-        let create = || artifact_generator::build(&operations, &aliases).map(|copied| (copied.tree, copied.origins));
+        let create = || {
+            generator::build(&operations, &aliases)
+                .map(|copied| (copied.tree, Layout { origins: copied.origins, ..Layout::default() }))
+        };
         artifacts.get_or_create(key, create).map(Some)
     }
 

@@ -5,15 +5,13 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use super::artifact::Artifact;
+use super::name::source_name;
 use crate::error::{Error, Result};
 use crate::object::Object;
 use crate::source_ignore::{SourceIgnore, glob};
-use crate::sources::{Artifact, source_name};
 use crate::tree::{Tree, join};
 use crate::yaml;
-
-/// The API group of ArtifactGenerators.
-pub(crate) const GROUP: &str = "source.extensions.fluxcd.io";
 
 /// More than any sensible pattern has.
 const MAX_ALTERNATIVES: usize = 1000;
@@ -23,13 +21,13 @@ type Aliases = BTreeMap<String, Arc<Artifact>>;
 
 /// Whether a generator creates an ExternalArtifact of this name. For a generator with a `pathPattern`, that depends on the
 /// folders of its source, so the answer is `true`.
-pub(crate) fn may_create(generator: &Object, name: &str) -> bool {
+pub(super) fn may_create(generator: &Object, name: &str) -> bool {
     let spec = &generator.0["spec"];
     spec["pathPattern"].is_string() || templates(spec).any(|artifact| artifact["name"] == name)
 }
 
 /// Returns the alias and `KIND/NAMESPACE/NAME` of each source of a generator.
-pub(crate) fn sources(generator: &Object) -> impl Iterator<Item = (String, String)> {
+pub(super) fn sources(generator: &Object) -> impl Iterator<Item = (String, String)> {
     let alias = |source: &Value| source["alias"].as_str().unwrap_or_default().to_owned();
     let sources = generator.0["spec"]["sources"].as_array().into_iter().flatten();
     sources.map(move |source| (alias(source), source_name(source, generator.namespace())))
@@ -40,7 +38,7 @@ fn templates(spec: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Returns the copy operations of an ExternalArtifact, or nothing if the generator does not create it.
-pub(crate) fn operations(generator: &Object, name: &str, aliases: &Aliases) -> Result<Option<Vec<Value>>> {
+pub(super) fn operations(generator: &Object, name: &str, aliases: &Aliases) -> Result<Option<Vec<Value>>> {
     let spec = &generator.0["spec"];
     let copy = |artifact: &Value| artifact["copy"].as_array().cloned().unwrap_or_default();
     let Some(pattern) = spec["pathPattern"].as_str().filter(|pattern| !pattern.is_empty()) else {
@@ -97,14 +95,14 @@ fn resolve<'r, 's>(reference: &'r str, aliases: &'s Aliases) -> Result<(&'s Arti
 
 /// The files of an ExternalArtifact.
 #[derive(Default)]
-pub(crate) struct Copied {
-    pub(crate) tree: Tree,
+pub(super) struct Copied {
+    pub(super) tree: Tree,
     /// The paths in this repository that the files come from.
-    pub(crate) origins: BTreeMap<String, String>,
+    pub(super) origins: BTreeMap<String, Option<String>>,
 }
 
 /// Runs copy operations.
-pub(crate) fn build(operations: &[Value], aliases: &Aliases) -> Result<Copied> {
+pub(super) fn build(operations: &[Value], aliases: &Aliases) -> Result<Copied> {
     let mut copied = Copied::default();
     for operation in operations {
         copied.run(&Operation::new(operation, aliases)?)?;
@@ -200,9 +198,7 @@ impl Copied {
                 continue;
             }
             self.tree.copy_file(&target, &source.tree, file);
-            if let Some(origin) = source.repository_path(file) {
-                self.origins.insert(target, origin);
-            }
+            self.origins.insert(target, source.repository_path(file));
         }
         Ok(())
     }

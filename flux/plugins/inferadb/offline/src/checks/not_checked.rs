@@ -1,0 +1,37 @@
+//! Objects that a rule could not check.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Checker, RULES};
+use crate::fleet::Cluster;
+use crate::object::Object;
+
+/// An object that a rule could not check, or only in part.
+pub(crate) struct NotChecked {
+    /// `KIND NAMESPACE/NAME`.
+    pub(crate) object: String,
+    pub(crate) rule: &'static str,
+    pub(crate) reason: String,
+    pub(crate) clusters: Vec<String>,
+}
+
+/// Clusters by object, rule and reason.
+pub(super) type Records = BTreeMap<(String, &'static str, String), BTreeSet<String>>;
+
+impl Checker<'_> {
+    /// Records that a rule could not check an object, unless the rule is off.
+    pub(super) fn not_checked(&self, rule: &'static str, cluster: &Cluster, object: &Object, reason: impl Into<String>) {
+        if RULES.iter().any(|known| known.id == rule && self.context.rules.includes(known)) {
+            let key = (object.id().to_string(), rule, reason.into());
+            self.not_checked.borrow_mut().entry(key).or_default().insert(cluster.name.clone());
+        }
+    }
+
+    /// Returns the records, sorted by object.
+    pub(super) fn take_not_checked(&self) -> Vec<NotChecked> {
+        let records = self.not_checked.take().into_iter();
+        records
+            .map(|((object, rule, reason), clusters)| NotChecked { object, rule, reason, clusters: Vec::from_iter(clusters) })
+            .collect()
+    }
+}
