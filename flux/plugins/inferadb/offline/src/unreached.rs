@@ -42,6 +42,9 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
             documents.map(|(node, object)| Unreached { location: Location { file: file.path.clone(), line: node.line }, object }),
         );
     }
+    // A folder of `--source` can be part of the repository too.
+    let from_folders: Vec<&Object> = clusters.iter().flat_map(from_other_folders).collect();
+    unreached.retain(|one| !from_folders.iter().any(|built| built.name() == one.object.name() && path_of(built) == path_of(&one.object)));
     // The files of what was not built are unknown, so its references are followed instead.
     let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
     while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {
@@ -59,6 +62,12 @@ fn is_complete_kustomization(object: &Object) -> bool {
 
 fn path_of(kustomization: &Object) -> String {
     join_secure(kustomization.0["spec"]["path"].as_str().unwrap_or_default())
+}
+
+/// Returns the Kustomizations of a cluster that are built from no file of the repository.
+fn from_other_folders(cluster: &Cluster) -> impl Iterator<Item = &Object> {
+    let parents = cluster.kustomizations.iter().filter(|applier| applier.files.is_empty() && !applier.is_resource_set());
+    parents.flat_map(Applier::objects).filter(|object| object.is_flux_kustomization())
 }
 
 /// Returns the paths in this repository that a cluster includes, but that were not built.

@@ -25,6 +25,13 @@ fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
             Ok(built) => built.gaps.iter().for_each(|gap| record(&applier.object, format!("it is not fully rendered: {gap}"))),
         }
     }
+    let is_applied = |file: &String| cluster.kustomizations.iter().any(|applier| applier.files.contains(file));
+    for root in cluster.kustomizations.iter().filter(|applier| applier.parent.is_none() && !applier.files.is_empty()) {
+        if !is_applied(&cluster.location.file) {
+            let reason = format!("Flux does not apply `{}`, so the fields in it are not checked", cluster.location.file);
+            checker.not_checked("schema", cluster, &root.object, reason);
+        }
+    }
     let built: BTreeSet<ObjectId> = cluster.appliers().map(|applier| applier.object.id()).collect();
     for Subject { applier, object, .. } in subjects(cluster) {
         let is_applier =

@@ -34,7 +34,7 @@ fn advises_to_quote_the_value_of_a_variable() {
         ),
     ]);
     let ran = repo.run(&["build"]);
-    assert!(ran.err.starts_with("error: one: Kustomization flux-system/apps (clusters/one/apps.yaml:11): post build failed for `ConfigMap default/a`: invalid YAML after substitution: "), "{}", ran.err);
+    assert!(ran.err.starts_with("error: one: Kustomization flux-system/apps (clusters/one/apps.yaml:12): post build failed for `ConfigMap default/a`: invalid YAML after substitution: "), "{}", ran.err);
     assert!(
         ran.err.ends_with(
             "Include quotes in the variable's value, as in `OWNER: '\"VALUE\"'`. Quoting `${OWNER}` in the manifest does not help, because Kustomize removes those quotes.\n"
@@ -59,7 +59,7 @@ fn locates_the_definition_of_an_invalid_variable() {
         ("apps/a.yaml", CONFIG_MAP),
     ]);
     let ran = repo.run(&["build"]);
-    let error = "(clusters/one/apps.yaml:10): post build failed for `ConfigMap default/a`: invalid variable name `MY-TEAM`.";
+    let error = "(clusters/one/apps.yaml:11): post build failed for `ConfigMap default/a`: invalid variable name `MY-TEAM`.";
     assert!(ran.err.contains(error), "{}", ran.err);
 }
 

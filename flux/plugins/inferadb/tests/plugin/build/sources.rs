@@ -72,7 +72,7 @@ note: one: Kustomization flux-system/stable is not rendered: its source GitRepos
     );
     let validated = repo.run(&["validate"]);
     assert_eq!((validated.code, validated.out.as_str()), (0, ""), "{}", validated.err);
-    assert!(validated.err.contains("references not checked in one"), "{}", validated.err);
+    assert!(validated.err.contains("3 objects not fully checked"), "{}", validated.err);
     let strict = repo.run(&["validate", "--strict"]);
     assert!(
         strict.out.contains("clusters/one/apps.yaml:12: offline: Kustomization.kustomize.toolkit.fluxcd.io flux-system/other: "),
@@ -193,7 +193,7 @@ fn rejects_sources_in_other_namespaces_if_the_cluster_forbids_them() {
             "patches: [{{target: {{kind: Deployment, name: \"{target}\"}}, patch: \"- {{op: add, path: /spec/template/spec/containers/0/args/-, value: --no-cross-namespace-refs=true}}\"}}]"
         )
     };
-    let chart = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: flux, namespace: flux-system}\nspec:\n  chart: {spec: {chart: flux-instance}}\n  values: {instance: {cluster: {multitenant: true}}}\n";
+    let chart = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: flux, namespace: flux-system}\nspec:\n  interval: 1h\n  chart: {spec: {chart: flux-instance, sourceRef: {kind: GitRepository, name: flux-system}}}\n  values: {instance: {cluster: {multitenant: true}}}\n";
     repo.remove("clusters/one/instance.yaml");
     for (file, content, expected) in [
         ("terraform/instance.yaml", multitenant, finding),
@@ -208,7 +208,7 @@ fn rejects_sources_in_other_namespaces_if_the_cluster_forbids_them() {
         ("clusters/one/kustomization.yaml", format!("resources: [tenant.yaml]\n{}\n", patches("kustomize-controller")), finding),
     ] {
         repo.write(file, &content);
-        assert_eq!(repo.run(&["validate"]).out, expected, "{content}");
+        assert_eq!(repo.run(&["validate", "--skip-rule=chart-path"]).out, expected, "{content}");
         repo.remove(file);
     }
     repo.write(
@@ -216,11 +216,11 @@ fn rejects_sources_in_other_namespaces_if_the_cluster_forbids_them() {
         "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: kustomize-controller, namespace: flux-system}\nspec: {template: {spec: {containers: [{name: manager, args: [--no-cross-namespace-refs=true]}]}}}\n",
     );
     assert_eq!(repo.run(&["validate"]).out, finding);
-    let release = "---\napiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: blue}\nspec:\n  chart: {spec: {chart: web, version: 1.0.0, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}\n";
+    let release = "---\napiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: blue}\nspec:\n  chart: {spec: {chart: web, version: 1.0.0, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}\n  interval: 1h\n";
     repo.write("clusters/one/tenant.yaml", &format!("apiVersion: v1\nkind: Namespace\nmetadata: {{name: blue}}\n{release}"));
-    let out = repo.run(&["validate"]).out;
+    let out = repo.run(&["validate", "--skip-rule=chart-path"]).out;
     assert!(out.starts_with("clusters/one/tenant.yaml:9: source: HelmRelease.helm.toolkit.fluxcd.io blue/web: GitRepository `flux-system/flux-system` is in another namespace"), "{out}");
-    let alert = "apiVersion: notification.toolkit.fluxcd.io/v1beta3\nkind: Alert\nmetadata: {name: a, namespace: blue}\nspec:\n  eventSources:\n  - {kind: HelmRelease, name: a, namespace: blue}\n  - {kind: HelmRelease, name: a, namespace: green}\n";
+    let alert = "apiVersion: notification.toolkit.fluxcd.io/v1beta3\nkind: Alert\nmetadata: {name: a, namespace: blue}\nspec:\n  eventSources:\n  - {kind: HelmRelease, name: a, namespace: blue}\n  - {kind: HelmRelease, name: a, namespace: green}\n  providerRef: {name: a}\n";
     repo.write("clusters/one/tenant.yaml", alert);
     let out = repo.run(&["validate"]).out;
     assert!(out.starts_with("clusters/one/tenant.yaml:7: source: Alert") && out.lines().count() == 1, "{out}");

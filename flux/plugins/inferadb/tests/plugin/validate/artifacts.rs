@@ -109,6 +109,7 @@ fn the_root_source_can_be_of_any_kind_and_contain_any_folder() {
         let flux = |name: &str| kustomization(name, &format!("./{name}"), &format!("{kind}/flux-system"), "");
         let cluster = format!("{folder}{CLUSTER}");
         let repo = Repo::new(&[(&cluster, &flux("app")), (&format!("{folder}app/a.yaml"), &config_map("a", ""))]);
+        repo.commit();
         assert_lines(&report(&repo, &STRICT).findings, &[]);
         assert!(repo.run(&["build"]).out.contains("kind: ConfigMap"));
         repo.write(&cluster, &(flux("app") + &flux("gone")));
@@ -135,4 +136,7 @@ fn a_source_exists_once_it_is_given_as_the_finding_advises() {
     assert_lines(&without.findings, &["pass a local folder with `--source OCIRepository/flux-system/by-hand=DIR`"]);
     assert_lines(&without.warnings, &[]);
     assert_lines(&report(&repo, &["--source", "OCIRepository/flux-system/by-hand=app"]).findings, &[]);
+    // The Kustomizations in that folder are included.
+    repo.write("app/more.yaml", &kustomization("more", "./more", "GitRepository/flux-system", ""));
+    assert_lines(&report(&repo, &["--source", "OCIRepository/flux-system/by-hand=app"]).warnings, &[]);
 }

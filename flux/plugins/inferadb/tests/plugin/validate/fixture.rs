@@ -21,6 +21,7 @@ spec:
   sourceRef:
     kind: GitRepository
     name: flux-system
+  interval: 1h
 ---
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
@@ -46,6 +47,7 @@ spec:
         name: settings
       - kind: Secret
         name: hidden
+  interval: 1h
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -99,6 +101,7 @@ spec:
   valuesFrom:
     - kind: ConfigMap
       name: proxy-values
+  interval: 1h
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -147,6 +150,8 @@ spec:
     tag: 1.2.3
   layerSelector:
     mediaType: application/vnd.cncf.helm.chart.content.v1.tar+gzip
+  interval: 1h
+  url: oci://example.com/chart
 ";
 
 pub(crate) const APPS: &str = "apiVersion: apps/v1

@@ -1,6 +1,6 @@
 //! What a rule cannot see is a warning or is listed, and never turns other checks off.
 
-use super::manifests::{CLUSTER, STRICT, app, assert_any, assert_lines, config_map, fleet, git, kustomization, manifest, report};
+use super::manifests::{CLUSTER, STRICT, SYNC, sync, app, assert_any, assert_lines, config_map, fleet, git, kustomization, manifest, report};
 
 fn foreign(more: &str) -> String {
     git("crds", "other", "") + &kustomization("crds", "./crds", "GitRepository/crds", more)
@@ -91,6 +91,9 @@ fn lists_each_object_that_was_not_checked() {
     let ran = repo.run(&["validate", "--not-checked"]);
     assert_eq!(ran.out, listed.iter().map(|line| ["not checked: ", line, " [a]\n"].concat()).collect::<String>());
     assert!(ran.err.ends_with("; 6 objects not fully checked, see `--not-checked`\n"), "{}", ran.err);
+    repo.remove(SYNC);
+    repo.write("terraform/sync.yaml", &sync(""));
+    assert_any(&report(&repo, &[]).not_checked, "Flux does not apply `terraform/sync.yaml`");
 }
 
 #[test]

@@ -10,7 +10,7 @@ use super::validate;
 fn summarizes_a_valid_repository() {
     let ran = validate(&repo(), &[]);
     assert_eq!((ran.code, ran.out.as_str()), (0, ""), "{}", ran.err);
-    assert_eq!(ran.err, "44 objects checked: 0 findings, 0 waived\n");
+    assert_eq!(ran.err, "44 objects checked: 0 findings, 0 waived; 2 objects not fully checked, see `--not-checked`\n");
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn reports_missing_schemas_if_they_are_required() {
     }
     for options in [&[][..], &["--strict", "--skip-rule=schema-missing"]] {
         let ran = run(options);
-        assert!(ran.code == 0 && ran.err.contains("0 waived; no schema for 42 objects: "), "{ran:?}");
+        assert!(ran.code == 0 && ran.err.contains("0 waived; no schema for 32 objects: "), "{ran:?}");
     }
 }
 

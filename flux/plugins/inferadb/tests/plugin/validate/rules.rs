@@ -216,7 +216,7 @@ apps/kustomization.yaml:11: kustomization: Kustomization.kustomize.toolkit.fluxc
     assert!(!ran.out.contains("contains no objects"), "{}", ran.out);
     repo.write("apps/kustomization.yaml", "resources: []\n");
     let ran = validate(&repo, &[]);
-    let finding = "clusters/one/all.yaml:19: kustomization: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps: contains no objects";
+    let finding = "clusters/one/all.yaml:20: kustomization: Kustomization.kustomize.toolkit.fluxcd.io flux-system/apps: contains no objects";
     assert!(ran.out.contains(finding), "{}", ran.out);
 }
 

@@ -33,7 +33,7 @@ fn reports_objects_without_a_namespace() {
     assert_eq!(
         ran.out,
         "apps/a.yaml:3: namespace: ConfigMap a: has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization. [one]
-clusters/one/apps.yaml:11: namespace: Kustomization.kustomize.toolkit.fluxcd.io lost: has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization. [one]
+clusters/one/apps.yaml:12: namespace: Kustomization.kustomize.toolkit.fluxcd.io lost: has no namespace, so Flux cannot apply it. Set `metadata.namespace`, or `targetNamespace` of its Kustomization. [one]
 "
     );
 }
@@ -44,10 +44,10 @@ fn reports_what_a_cluster_may_have_or_tolerate_only_if_strict() {
     let other = ROOT.replace("name: apps", "name: more").replace("./apps", "./more");
     // Both apply the same object, with labels of their own.
     let labels = "  commonMetadata: {labels: {app: more}}\n  postBuild: {substituteFrom: [{kind: Secret, name: by-hand}]}\n";
-    let shared = "apiVersion: source.toolkit.fluxcd.io/v1beta2
-kind: OCIRepository
-metadata: {name: charts, namespace: apps}
-spec: {interval: 1h, url: \"oci://registry.example.com/charts/app\", ref: {tag: 1.2.3}}
+    let shared = "apiVersion: external-secrets.io/v1beta1
+kind: ExternalSecret
+metadata: {name: token, namespace: apps}
+spec: {data: [{secretKey: token, remoteRef: {key: token, version: 1.2.3}}]}
 ";
     let repo = Repo::new(&[
         ("clusters/one/apps.yaml", &format!("{ROOT}---\n{other}{labels}")),
@@ -84,7 +84,7 @@ fn reports_removed_api_versions() {
     assert_quiet(&[("clusters/one/a.yaml", &policy("MutatingAdmissionPolicy"))]);
     assert_eq!(
         validate(&[("clusters/one/a.yaml", &policy("ValidatingWebhookConfiguration"))]).out,
-        "clusters/one/a.yaml:1: deprecated-api: ValidatingWebhookConfiguration.admissionregistration.k8s.io a: `admissionregistration.k8s.io/v1beta1` is removed. Use `admissionregistration.k8s.io/v1`. [one]\n"
+        "clusters/one/a.yaml:1: deprecated-api: ValidatingWebhookConfiguration.admissionregistration.k8s.io a: `admissionregistration.k8s.io/v1beta1` was removed in Kubernetes 1.22. Use `admissionregistration.k8s.io/v1`. [one]\n"
     );
 }
 
@@ -107,12 +107,13 @@ fn does_not_look_for_namespaces_of_other_clusters() {
 kind: HelmRelease
 metadata: {name: web, namespace: default}
 spec:
+  interval: 1h
   kubeConfig: {secretRef: {name: other-cluster}}
   serviceAccountName: theirs
   targetNamespace: theirs
   chart: {spec: {chart: ./charts/web, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}
 ";
-    let repo = Repo::new(&[("clusters/one/release.yaml", release)]);
+    let repo = Repo::new(&[("clusters/one/release.yaml", release), ("charts/web/Chart.yaml", "name: web\n")]);
     let ran = repo.run(&["validate", "--strict", "--skip-rule=schema-missing", "--skip-rule", "secret"]);
     assert_eq!((ran.code, ran.out.as_str()), (0, ""));
 }
@@ -124,12 +125,13 @@ fn does_not_read_chart_values_as_references() {
 kind: HelmRelease
 metadata: {name: web, namespace: default}
 spec:
+  interval: 1h
   chart: {spec: {chart: ./charts/web, sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}
   values:
     envFrom: [{secretRef: {name: \"{{ .Release.Name }}-secret\"}}]
     initContainers: [{name: a, image: busybox}]
 ";
-    let repo = Repo::new(&[("clusters/one/release.yaml", release)]);
+    let repo = Repo::new(&[("clusters/one/release.yaml", release), ("charts/web/Chart.yaml", "name: web\n")]);
     let ran = repo.run(&["validate", "--strict", "--skip-rule=schema-missing"]);
     assert_eq!((ran.code, ran.out.as_str()), (0, ""));
 }
@@ -251,6 +253,7 @@ fn accepts_what_kustomizations_that_were_applied_by_hand_may_add() {
 kind: HelmRelease
 metadata: {name: web, namespace: default}
 spec:
+  interval: 1h
   dependsOn: [{name: storage}]
   chart: {spec: {chart: web, sourceRef: {kind: HelmRepository, name: charts}}}
 ";
