@@ -6,9 +6,9 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use inferadb_offline::{Status, output};
 
-/// Build, check and compare the clusters of a Flux repository offline, as Flux 2.9 does.
+/// Deploy and operate InferaDB. Build, check and compare the clusters of a Flux repository offline, as Flux 2.9 does.
 ///
-/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails, 3 if `schemas` cannot reach a server.
+/// Exit codes: 0 for success, 1 if the command finds problems, 2 if it fails, 3 if it cannot reach a server.
 #[derive(Debug, Parser)]
 #[command(name = "flux-inferadb", bin_name = "flux inferadb", version, max_term_width = 120)]
 struct Cli {
@@ -18,6 +18,8 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    #[command(flatten)]
+    Operations(inferadb_operations::Command),
     #[command(flatten)]
     Offline(inferadb_offline::Command),
 }
@@ -38,6 +40,7 @@ fn main() -> ExitCode {
         }
     };
     let status = match &cli.command {
+        Command::Operations(command) => inferadb_operations::run(command),
         Command::Offline(command) => inferadb_offline::run(command),
     };
     if output::is_incomplete() { Status::Failure.into() } else { status.into() }

@@ -1,7 +1,7 @@
 //! Escapes control characters, so that text from a repository cannot control the terminal or CI system that shows a report.
 
 /// Escapes control characters, line breaks included.
-pub(crate) fn escape_line(text: &str) -> String {
+pub fn escape_line(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         if is_control(c) {
@@ -14,7 +14,7 @@ pub(crate) fn escape_line(text: &str) -> String {
 }
 
 /// Escapes control characters, except for tabs and line feeds.
-pub(crate) fn escape_lines(text: &str) -> String {
+pub fn escape_lines(text: &str) -> String {
     let escape = |line: &str| line.split('\t').map(escape_line).collect::<Vec<_>>().join("\t");
     text.split('\n').map(escape).collect::<Vec<_>>().join("\n")
 }

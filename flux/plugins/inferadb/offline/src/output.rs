@@ -3,7 +3,7 @@
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::escape::escape_lines;
+pub use crate::escape::{escape_line, escape_lines};
 
 static IS_INCOMPLETE: AtomicBool = AtomicBool::new(false);
 

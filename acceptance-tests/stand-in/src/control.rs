@@ -1,0 +1,140 @@
+//! Control: users, organizations, vaults, clients and tokens.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+
+use crate::http::{Request, Response};
+
+/// All IDs are odd and above 2^53, so a client that rounds one finds nothing.
+const FIRST_ID: u64 = 7_412_093_846_120_398_849;
+
+#[derive(Default)]
+pub(crate) struct Control {
+    issued_ids: u64,
+    /// By session.
+    users: BTreeMap<u64, User>,
+    /// By access token.
+    tokens: BTreeMap<String, Grant>,
+    pub(crate) secrets: Vec<String>,
+}
+
+struct User {
+    email: String,
+    organization: Option<u64>,
+    /// Whether each has an active refresh token.
+    vaults: BTreeMap<u64, bool>,
+    /// Whether each has a certificate.
+    clients: BTreeMap<u64, bool>,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Grant {
+    pub(crate) vault: u64,
+    pub(crate) can_write: bool,
+}
+
+impl Control {
+    pub(crate) fn records(&self) -> usize {
+        self.users.values().map(|user| 1 + usize::from(user.organization.is_some()) + user.vaults.len()).sum()
+    }
+
+    pub(crate) fn grant(&self, token: &str) -> Option<Grant> {
+        self.tokens.get(token).copied()
+    }
+
+    pub(crate) fn answer(&mut self, path: &str, request: &Request) -> Response {
+        let (method, parts) = (request.method.as_str(), path.split('/').collect::<Vec<_>>());
+        if (method, path) == ("POST", "auth/register") {
+            return self.register(request);
+        }
+        let id = self.next_id();
+        let session = request.header("cookie").and_then(|cookie| cookie.strip_prefix("infera_session=")?.parse().ok());
+        let Some((session, user)) = session.and_then(|session| Some((session, self.users.get_mut(&session)?))) else {
+            return Response::error(401, "No session cookie found");
+        };
+        let number = |text: &str| text.parse::<u64>().unwrap_or_default();
+        let rest = match (method, parts.as_slice()) {
+            ("DELETE", ["users", "me"]) if user.organization.is_some() => {
+                return Response::error(400, "Cannot delete account while being the only owner of organization");
+            }
+            ("DELETE", ["users", "me"]) => {
+                self.users.remove(&session);
+                return Response::json(200, &json!({ "message": "User account deleted successfully" }));
+            }
+            ("POST", ["tokens", "revoke", "vault", vault]) if user.vaults.contains_key(&number(vault)) => {
+                let revoked = user.vaults.insert(number(vault), false) == Some(true);
+                return Response::json(201, &json!({ "revoked_count": u8::from(revoked) }));
+            }
+            (_, ["organizations", organization, rest @ ..]) if user.organization == Some(number(organization)) => rest,
+            _ => return Response::error(404, "Not found"),
+        };
+        let is_named = request.body["name"].is_string();
+        match (method, rest) {
+            ("POST", ["vaults"]) if is_named => {
+                user.vaults.insert(id, false);
+                Response::json(201, &json!({ "vault": { "id": id, "sync_status": "FAILED" } }))
+            }
+            ("POST", ["clients"]) if is_named => {
+                user.clients.insert(id, false);
+                Response::json(201, &json!({ "client": { "id": id } }))
+            }
+            ("POST", ["clients", client, "certificates"]) if is_named && user.clients.contains_key(&number(client)) => {
+                user.clients.insert(number(client), true);
+                let key = format!("private-key-{id}");
+                self.secrets.push(key.clone());
+                Response::json(201, &json!({ "certificate": { "kid": format!("cert-{id}") }, "private_key": key }))
+            }
+            ("POST", ["vaults", vault, "tokens"]) if user.vaults.contains_key(&number(vault)) => {
+                if !user.clients.values().any(|has_certificate| *has_certificate) {
+                    return Response::error(404, "No active clients found");
+                }
+                user.vaults.insert(number(vault), true);
+                let token = format!("access-token-{id}");
+                let grant = Grant { vault: number(vault), can_write: request.body["requested_role"] == "write" };
+                self.tokens.insert(token.clone(), grant);
+                self.secrets.push(token.clone());
+                Response::json(201, &json!({ "access_token": token }))
+            }
+            ("DELETE", ["vaults", vault]) => match user.vaults.get(&number(vault)) {
+                None => Response::error(404, "Vault not found"),
+                Some(true) => Response::error(400, "Cannot delete vault with 1 active refresh token."),
+                Some(false) => {
+                    user.vaults.remove(&number(vault));
+                    Response::text(204, "")
+                }
+            },
+            ("DELETE", []) if !user.vaults.is_empty() => Response::error(400, "Cannot delete organization with 1 active vault."),
+            ("DELETE", []) => {
+                user.organization = None;
+                Response::json(200, &json!({ "message": "Organization deleted successfully" }))
+            }
+            _ => Response::error(404, "Not found"),
+        }
+    }
+
+    fn register(&mut self, request: &Request) -> Response {
+        let [Some(_), Some(email), Some(password)] = ["name", "email", "password"].map(|key| request.body[key].as_str()) else {
+            return Response::text(422, "Failed to deserialize the JSON body into the target type");
+        };
+        if !(12..=128).contains(&password.len()) || !email.contains('@') || !email.contains('.') {
+            return Response::error(400, "Invalid email or password");
+        }
+        if self.users.values().any(|user| user.email == email) {
+            return Response::error(400, &format!("Email '{email}' is already in use"));
+        }
+        let (session, organization) = (self.next_id(), self.next_id());
+        let user = User { email: email.to_owned(), organization: Some(organization), vaults: [].into(), clients: [].into() };
+        self.users.insert(session, user);
+        self.secrets.extend([password.to_owned(), session.to_string()]);
+        Response::json(200, &json!({ "default_organization_id": organization })).with_header(
+            "set-cookie",
+            &format!("infera_session={session}; HttpOnly; SameSite=Lax; Secure; Path=/; Max-Age=86400"),
+        )
+    }
+
+    fn next_id(&mut self) -> u64 {
+        self.issued_ids += 1;
+        FIRST_ID + 2 * self.issued_ids
+    }
+}

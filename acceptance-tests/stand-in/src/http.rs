@@ -1,0 +1,69 @@
+//! HTTP/1.1, with one request for each connection.
+
+use std::io::{Read, Write};
+
+use serde_json::{Value, json};
+
+pub(crate) struct Request {
+    pub(crate) method: String,
+    pub(crate) path: String,
+    headers: Vec<(String, String)>,
+    /// `Null` if it is not JSON.
+    pub(crate) body: Value,
+}
+
+impl Request {
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
+    }
+
+    /// Returns `None` until the request is complete.
+    fn parse(bytes: &[u8]) -> Option<Self> {
+        let mut headers = [httparse::EMPTY_HEADER; 32];
+        let mut head = httparse::Request::new(&mut headers);
+        let httparse::Status::Complete(start) = head.parse(bytes).ok()? else { return None };
+        let headers = head.headers.iter().map(|header| (header.name.to_owned(), String::from_utf8_lossy(header.value).into()));
+        let request =
+            Self { method: head.method?.to_owned(), path: head.path?.to_owned(), headers: headers.collect(), body: Value::Null };
+        let length: usize = request.header("content-length").unwrap_or("0").parse().ok()?;
+        Some(Self { body: serde_json::from_slice(bytes.get(start..start + length)?).unwrap_or_default(), ..request })
+    }
+}
+
+pub(crate) struct Response {
+    status: u16,
+    headers: String,
+    body: String,
+}
+
+impl Response {
+    pub(crate) fn text(status: u16, body: &str) -> Self {
+        Self { status, headers: String::new(), body: body.to_owned() }
+    }
+
+    pub(crate) fn json(status: u16, body: &Value) -> Self {
+        Self::text(status, &body.to_string()).with_header("content-type", "application/json")
+    }
+
+    pub(crate) fn error(status: u16, message: &str) -> Self {
+        Self::json(status, &json!({ "error": message }))
+    }
+
+    pub(crate) fn with_header(self, name: &str, value: &str) -> Self {
+        Self { headers: format!("{}{name}: {value}\r\n", self.headers), ..self }
+    }
+}
+
+pub(crate) fn serve(stream: &mut (impl Read + Write), answer: impl FnOnce(&Request) -> Response) {
+    let (mut bytes, mut chunk) = (Vec::new(), [0; 4096]);
+    let request = loop {
+        let Ok(length @ 1..) = stream.read(&mut chunk) else { return };
+        bytes.extend_from_slice(&chunk[..length]);
+        if let Some(request) = Request::parse(&bytes) {
+            break request;
+        }
+    };
+    let Response { status, headers, body } = answer(&request);
+    let response = format!("HTTP/1.1 {status} \r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n{body}", body.len());
+    let _ = stream.write_all(response.as_bytes()).and_then(|()| stream.flush());
+}

@@ -1,0 +1,160 @@
+//! A stand-in for InferaDB behind its gateway, on 127.0.0.1. It is not part of the product.
+//!
+//! It answers as engine a31e3c3 and control 1f3c7a2 did when they ran with this repository's settings, oddities included: IDs are
+//! JSON numbers above 2^53, a denial is a 500, and a wrong audience gives 503 while `/healthz` passes. The rules for deleting are
+//! from control's source.
+
+#![allow(clippy::missing_panics_doc, clippy::unwrap_used, reason = "only for tests")]
+
+mod control;
+mod engine;
+mod http;
+
+use std::net::{TcpListener, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+use rustls::pki_types::PrivatePkcs8KeyDer;
+use rustls::{ServerConfig, ServerConnection, StreamOwned};
+use serde_json::json;
+
+use control::Control;
+use engine::Engine;
+use http::{Request, Response};
+
+/// A way in which a deployment can be broken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// Control expects another audience than the engine's tokens have.
+    WrongAudience,
+    /// The gateway does not admit the client's address.
+    ForbiddenAddress,
+    /// No pod of the engine is ready.
+    EngineDown,
+    /// No pod of control is ready.
+    ControlDown,
+    /// The engine acknowledges writes, and does not store them.
+    LostWrites,
+    /// The engine allows every check.
+    AllowsEverything,
+    /// The engine's errors quote the credentials of the request.
+    EchoesCredentials,
+}
+
+/// The running services. They stop when this is dropped.
+pub struct Services {
+    port: u16,
+    ca_certificate: String,
+    state: Arc<Mutex<State>>,
+    is_stopped: Arc<AtomicBool>,
+}
+
+struct State {
+    name: String,
+    region: String,
+    fault: Option<Fault>,
+    control: Control,
+    engine: Engine,
+}
+
+impl Services {
+    /// Starts the services of a region on a free port, with a certificate for the public name `name` from a new CA.
+    pub fn start(name: &str, region: &str) -> Self {
+        let (tls, ca_certificate) = tls(name);
+        let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
+        let (control, engine) = Default::default();
+        let state =
+            Arc::new(Mutex::new(State { name: name.to_owned(), region: region.to_owned(), fault: None, control, engine }));
+        let services = Self { port: listener.local_addr().unwrap().port(), ca_certificate, state, is_stopped: Arc::default() };
+        let (state, is_stopped) = (Arc::clone(&services.state), Arc::clone(&services.is_stopped));
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten().take_while(|_| !is_stopped.load(Ordering::SeqCst)) {
+                let mut stream = StreamOwned::new(ServerConnection::new(Arc::clone(&tls)).unwrap(), stream);
+                let state = Arc::clone(&state);
+                std::thread::spawn(move || http::serve(&mut stream, |request| state.lock().unwrap().route(request)));
+            }
+        });
+        services
+    }
+
+    /// Returns the port of the gateway.
+    pub fn port(&self) -> u16 {
+        self.port
+    }
+
+    /// Returns the CA of the gateway's certificate, as PEM.
+    pub fn ca_certificate(&self) -> &str {
+        &self.ca_certificate
+    }
+
+    /// Breaks the services, or repairs them with `None`.
+    pub fn inject(&self, fault: impl Into<Option<Fault>>) {
+        self.state.lock().unwrap().fault = fault.into();
+    }
+
+    /// Returns how many users, organizations and vaults exist.
+    pub fn records(&self) -> usize {
+        self.state.lock().unwrap().control.records()
+    }
+
+    /// Returns all passwords, sessions, keys and tokens that the services have seen.
+    pub fn secrets(&self) -> Vec<String> {
+        self.state.lock().unwrap().control.secrets.clone()
+    }
+
+    /// Returns how many checks the engine has allowed.
+    pub fn allowed_checks(&self) -> usize {
+        self.state.lock().unwrap().engine.allowed
+    }
+}
+
+impl Drop for Services {
+    fn drop(&mut self) {
+        self.is_stopped.store(true, Ordering::SeqCst);
+        let _ = TcpStream::connect(("127.0.0.1", self.port));
+    }
+}
+
+impl State {
+    /// Does what the gateway's routes do.
+    fn route(&mut self, request: &Request) -> Response {
+        let no_pod = || Response::text(503, "no healthy upstream");
+        if request.path == "/healthz" {
+            let response = if self.fault == Some(Fault::EngineDown) { no_pod() } else { Response::json(200, &json!({})) };
+            return response.with_header("inferadb-region", &self.region);
+        }
+        if request.header("host").and_then(|host| host.split(':').next()) != Some(&self.name) {
+            return Response::text(404, "");
+        }
+        match (self.fault, request.path.strip_prefix("/control/v1/"), request.path.strip_prefix("/access/v1/")) {
+            (Some(Fault::ForbiddenAddress), ..) => Response::text(403, "RBAC: access denied"),
+            (Some(Fault::ControlDown), Some(_), _) | (Some(Fault::EngineDown), _, Some(_)) => no_pod(),
+            _ if request.method == "POST" && request.header("content-type") != Some("application/json") => {
+                Response::text(415, "Expected request with `Content-Type: application/json`")
+            }
+            (_, Some(path), _) => self.control.answer(path, request),
+            (_, _, Some(path)) => self.engine.answer(path, request, &self.control, self.fault),
+            _ => Response::text(404, ""),
+        }
+    }
+}
+
+fn tls(name: &str) -> (Arc<ServerConfig>, String) {
+    let mut ca = CertificateParams::default();
+    ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    ca.distinguished_name.push(DnType::CommonName, "stand-in CA");
+    let ca = CertifiedIssuer::self_signed(ca, KeyPair::generate().unwrap()).unwrap();
+    let key = KeyPair::generate().unwrap();
+    let mut certificate = CertificateParams::new([name.to_owned()]).unwrap();
+    // As cert-manager's default.
+    certificate.not_after = (std::time::SystemTime::now() + std::time::Duration::from_hours(90 * 24)).into();
+    let certificate = certificate.signed_by(&key, &ca).unwrap();
+    let config = ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate.der().clone()], PrivatePkcs8KeyDer::from(key.serialize_der()).into())
+        .unwrap();
+    (Arc::new(config), ca.pem())
+}

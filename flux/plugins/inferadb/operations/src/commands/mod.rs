@@ -1,0 +1,3 @@
+//! The commands, one module each, with their arguments and help.
+
+pub(crate) mod smoke;

@@ -1,0 +1,50 @@
+//! `flux inferadb smoke`.
+
+use clap::Args;
+use inferadb_offline::Status;
+
+use crate::error::Result;
+use crate::fleet::{Fleet, RepositoryArgs};
+use crate::output::OutputArgs;
+use crate::progress::Step;
+use crate::smoke::{self, Target, TargetArgs};
+
+/// Check that a cluster serves InferaDB, through its public name.
+///
+/// Verifies the certificate and the region that answers. Then gets a token from control, writes a relationship, and checks that
+/// the engine allows it and denies another. For that, it registers a temporary user, and deletes the user again.
+///
+/// Exit codes: 0 if all checks pass, 1 if one fails, 2 if the test cannot start, 3 if it needs the cluster's CA and cannot reach
+/// the Kubernetes API.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Test a cluster
+  flux inferadb smoke prod-nyc1
+
+  # Test a region before DNS points to it
+  flux inferadb smoke prod-sfo1 --connect-to LOAD_BALANCER
+
+  # Test dev on another port
+  flux inferadb smoke dev-local --url https://api.localhost:9443")]
+pub struct SmokeArgs {
+    /// Cluster to test, such as `prod-nyc1`
+    #[arg(value_name = "CLUSTER")]
+    cluster: String,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+    #[command(flatten)]
+    target: TargetArgs,
+}
+
+pub(crate) async fn run(args: &SmokeArgs) -> Result<Status> {
+    let fleet = Fleet::open(&args.repository)?;
+    let cluster = fleet.cluster(&args.cluster)?;
+    let step = Step::start(format!("Testing {}", cluster.name));
+    let target = Target::of(cluster, &args.target).await?;
+    let outcome = smoke::run(&target, &step).await?;
+    drop(step);
+    args.output.print(&outcome)?;
+    Ok(if outcome.failure().is_none() { Status::Success } else { Status::Findings })
+}

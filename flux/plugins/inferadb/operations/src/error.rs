@@ -1,0 +1,78 @@
+//! Errors. A message names the problem, and then the next step as a sentence of its own.
+
+use std::fmt;
+use std::path::Path;
+
+use inferadb_offline::Status;
+
+/// Why a command could not do its work.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Error {
+    problem: String,
+    next_step: Option<String>,
+    status: Status,
+}
+
+/// The result of a command or of one of its steps.
+pub type Result<T> = std::result::Result<T, Error>;
+
+impl Error {
+    /// Creates an error with exit code 2. `problem` starts in lower case.
+    pub fn new(problem: impl Into<String>) -> Self {
+        Self { problem: problem.into(), next_step: None, status: Status::Failure }
+    }
+
+    /// Creates an error with exit code 3, for a server that does not answer. Trying again can help.
+    pub fn unreachable(problem: impl Into<String>) -> Self {
+        Self { status: Status::Unreachable, ..Self::new(problem) }
+    }
+
+    /// Creates the error for a file. `verb` is what failed, such as `read`.
+    pub fn file(verb: &str, path: &Path, cause: impl fmt::Display) -> Self {
+        Self::new(format!("cannot {verb} `{}`: {cause}", path.display()))
+    }
+
+    /// Sets the next step, as an instruction in whole sentences.
+    #[must_use]
+    pub fn next(self, step: impl Into<String>) -> Self {
+        Self { next_step: Some(step.into()), ..self }
+    }
+
+    /// Puts what was attempted before the problem.
+    #[must_use]
+    pub fn context(self, attempt: impl fmt::Display) -> Self {
+        Self { problem: format!("{attempt}: {}", self.problem), ..self }
+    }
+
+    /// Returns the message without the next step.
+    pub fn problem(&self) -> &str {
+        &self.problem
+    }
+
+    /// Returns the next step.
+    pub fn next_step(&self) -> Option<&str> {
+        self.next_step.as_deref()
+    }
+
+    /// Returns how the command ends.
+    pub fn status(&self) -> Status {
+        self.status
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.next_step {
+            Some(step) if self.problem.contains('\n') => write!(f, "{}\n{step}", self.problem),
+            Some(step) => write!(f, "{}. {step}", self.problem.trim_end_matches('.')),
+            None => f.write_str(&self.problem),
+        }
+    }
+}
+
+impl std::error::Error for Error {}
+
+/// Returns the innermost cause of an error. The outer messages of HTTP clients only name their layers.
+pub fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
+    std::iter::successors(Some(error), |error| error.source()).last().unwrap_or(error).to_string()
+}

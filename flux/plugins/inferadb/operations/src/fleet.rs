@@ -1,0 +1,162 @@
+//! The clusters of the repository, as their committed settings describe them. Finding a cluster needs no Terraform state.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde::Deserialize;
+
+use crate::error::{Error, Result};
+
+const CLUSTERS: &str = "flux/clusters";
+const SETTINGS: &str = "cluster-settings.yaml";
+
+/// The option `--repo`.
+#[derive(Args, Clone, Debug)]
+pub struct RepositoryArgs {
+    /// Repository to read [default: the one that contains the current folder]
+    #[arg(long, value_name = "DIR")]
+    repo: Option<PathBuf>,
+}
+
+impl RepositoryArgs {
+    /// Returns the root of the repository, as an absolute path.
+    pub fn root(&self) -> Result<PathBuf> {
+        let start = self.repo.as_deref().unwrap_or(Path::new("."));
+        let folder = start.canonicalize().map_err(|error| Error::file("read", start, error))?;
+        let enclosing = folder.ancestors().find(|folder| folder.join(".git").exists()).filter(|_| self.repo.is_none());
+        Ok(enclosing.unwrap_or(&folder).to_owned())
+    }
+}
+
+/// All clusters of a repository.
+pub struct Fleet {
+    /// The root of the repository.
+    pub root: PathBuf,
+    /// The clusters, sorted by name.
+    pub clusters: Vec<Cluster>,
+}
+
+/// A cluster, which may not exist yet.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    /// The short name, such as `prod-nyc1`.
+    pub name: String,
+    /// The environment, such as `production`.
+    pub environment: String,
+    /// The InferaDB region, such as `nyc1`.
+    pub region: String,
+    /// The cloud's region, such as `us-east-1`.
+    pub provider_region: String,
+    /// The folder that Flux syncs.
+    pub folder: PathBuf,
+    settings: BTreeMap<String, String>,
+}
+
+impl Fleet {
+    /// Reads the settings of all clusters.
+    pub fn open(repository: &RepositoryArgs) -> Result<Self> {
+        Self::read(repository.root()?)
+    }
+
+    /// Reads the settings of all clusters of the repository at `root`.
+    pub fn read(root: PathBuf) -> Result<Self> {
+        let folder = root.join(CLUSTERS);
+        let unreadable = |error| {
+            Error::file("read", &folder, error)
+                .next("Run the command in your fork of the deployment repository, or pass `--repo`.")
+        };
+        let mut clusters = Vec::new();
+        for entry in std::fs::read_dir(&folder).map_err(unreadable)? {
+            let folder = entry.map_err(unreadable)?.path();
+            if folder.join(SETTINGS).exists() {
+                clusters.push(Cluster::read(folder)?);
+            }
+        }
+        clusters.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(Self { root, clusters })
+    }
+
+    /// Returns the cluster with this short name.
+    pub fn cluster(&self, name: &str) -> Result<&Cluster> {
+        let cluster = self.clusters.iter().find(|cluster| cluster.name == name);
+        cluster.ok_or_else(|| unknown("cluster", name, self.clusters.iter().map(|cluster| &cluster.name)))
+    }
+
+    /// Returns the clusters of an environment. There is at least one.
+    pub fn environment(&self, name: &str) -> Result<Vec<&Cluster>> {
+        let clusters: Vec<&Cluster> = self.clusters.iter().filter(|cluster| cluster.environment == name).collect();
+        if clusters.is_empty() {
+            return Err(unknown("environment", name, self.clusters.iter().map(|cluster| &cluster.environment)));
+        }
+        Ok(clusters)
+    }
+
+    /// Returns the clusters of an environment, or all clusters.
+    pub fn select(&self, environment: Option<&str>) -> Result<Vec<&Cluster>> {
+        match environment {
+            Some(name) => self.environment(name),
+            None if self.clusters.is_empty() => {
+                Err(Error::new(format!("`{CLUSTERS}` has no cluster")).next("Run `flux inferadb init`."))
+            }
+            None => Ok(self.clusters.iter().collect()),
+        }
+    }
+}
+
+fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) -> Error {
+    let known: std::collections::BTreeSet<&str> = known.map(String::as_str).collect();
+    let error = Error::new(format!("unknown {noun} `{name}`"));
+    if known.is_empty() { error } else { error.next(format!("Available: {}.", Vec::from_iter(known).join(", "))) }
+}
+
+impl Cluster {
+    fn read(folder: PathBuf) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct ConfigMap {
+            data: BTreeMap<String, String>,
+        }
+        let path = folder.join(SETTINGS);
+        let text = std::fs::read_to_string(&path).map_err(|error| Error::file("read", &path, error))?;
+        let ConfigMap { data } = serde_saphyr::from_str(&text).map_err(|error| Error::file("read", &path, error))?;
+        // These values become arguments of programs and names of files.
+        let name = |key: &str| {
+            let is_name = |value: &&String| {
+                value.starts_with(|c: char| c.is_ascii_alphanumeric())
+                    && value.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+            };
+            data.get(key).filter(is_name).cloned().ok_or_else(|| {
+                Error::new(format!("`{}` has no valid `{key}`", path.display())).next("Set it to letters, digits and hyphens.")
+            })
+        };
+        Ok(Self {
+            name: name("CLUSTER_NAME")?,
+            environment: name("ENVIRONMENT")?,
+            region: name("REGION")?,
+            provider_region: name("PROVIDER_REGION")?,
+            folder,
+            settings: data,
+        })
+    }
+
+    /// Returns the `id` of the `inferadb_cluster`.
+    pub fn id(&self) -> String {
+        let cloud = if self.is_on_docker() { "docker" } else { "aws" };
+        format!("{}/{cloud}/{}/{}/{}", self.environment, self.provider_region, self.region, self.name)
+    }
+
+    /// Whether the nodes are containers. Docker's only region is `local`.
+    pub fn is_on_docker(&self) -> bool {
+        self.provider_region == "local"
+    }
+
+    /// Whether Git gives the cluster a locked copy of the database, which serves no requests.
+    pub fn is_standby(&self) -> bool {
+        self.setting("DATABASE_ROLE") == Some("standby")
+    }
+
+    /// Returns a setting, unless it is missing or empty.
+    pub fn setting(&self, key: &str) -> Option<&str> {
+        self.settings.get(key).map(String::as_str).filter(|value| !value.is_empty())
+    }
+}

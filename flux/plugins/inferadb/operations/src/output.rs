@@ -1,0 +1,102 @@
+//! Results, as text or JSON.
+
+use clap::{Args, ValueEnum};
+use inferadb_offline::output::{self, escape_line, escape_lines};
+use serde::Serialize;
+
+use crate::error::{Error, Result};
+
+/// The result of a command.
+pub trait Report: Serialize {
+    /// Returns the result for people, with a line break at its end.
+    fn text(&self) -> String;
+}
+
+/// The option `--output`.
+#[derive(Args, Clone, Copy, Debug)]
+pub struct OutputArgs {
+    /// Output format
+    #[arg(long, short, value_enum, default_value_t = Format::Text)]
+    output: Format,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+}
+
+impl OutputArgs {
+    /// Whether a program reads the result.
+    pub fn is_json(self) -> bool {
+        self.output == Format::Json
+    }
+
+    /// Prints a result. Control characters are escaped, because much of the text comes from clusters.
+    pub fn print(self, report: &impl Report) -> Result<()> {
+        output::print(&match self.output {
+            Format::Text => escape_lines(&report.text()),
+            Format::Json => {
+                serde_json::to_string_pretty(report).map_err(|error| Error::new(format!("cannot write JSON: {error}")))? + "\n"
+            }
+        });
+        Ok(())
+    }
+}
+
+/// Text in aligned columns.
+#[derive(Default)]
+pub struct Table {
+    rows: Vec<Vec<String>>,
+}
+
+impl Table {
+    /// Creates a table with these headings.
+    pub fn new(headings: &[&str]) -> Self {
+        let mut table = Self::default();
+        table.row(headings);
+        table
+    }
+
+    /// Adds a row. The last cell of a row does not widen its column, so a short row can end with a message.
+    pub fn row(&mut self, cells: &[impl AsRef<str>]) {
+        self.rows.push(cells.iter().map(|cell| escape_line(cell.as_ref())).collect());
+    }
+
+    /// Returns the lines.
+    pub fn text(&self) -> String {
+        let width = |column: usize| {
+            let cells = self.rows.iter().filter(|row| column + 1 < row.len()).filter_map(|row| row.get(column));
+            cells.map(|cell| cell.chars().count()).max().unwrap_or_default()
+        };
+        let line = |row: &Vec<String>| {
+            let cells: Vec<String> = row.iter().enumerate().map(|(column, cell)| format!("{cell:0$}", width(column))).collect();
+            format!("{}\n", cells.join("  ").trim_end())
+        };
+        self.rows.iter().map(line).collect()
+    }
+}
+
+/// Returns a number with its noun, such as `1 node` or `3 nodes`.
+pub fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Returns text on one line of at most `limit` characters.
+pub fn one_line(text: &str, limit: usize) -> String {
+    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if line.chars().count() <= limit { line } else { line.chars().take(limit.saturating_sub(1)).chain(['…']).collect() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn aligns_columns_and_lets_short_rows_overflow() {
+        let mut table = Table::new(&["NAME", "STATE", "NODES"]);
+        table.row(&["prod-nyc1", "ok\n", "3"]);
+        table.row(&["b", "cannot be reached"]);
+        assert_eq!(table.text(), "NAME       STATE  NODES\nprod-nyc1  ok\\n   3\nb          cannot be reached\n");
+    }
+}

@@ -1,0 +1,138 @@
+//! Progress on standard error: one live line on a terminal, and a line for each change elsewhere.
+
+use std::io::{IsTerminal as _, Write as _};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use inferadb_offline::Status;
+use inferadb_offline::output::{escape_line, print_message};
+use tokio::task::JoinHandle;
+
+use crate::duration::short;
+use crate::error::{Error, Result};
+use crate::output::one_line;
+
+const CLEAR_LINE: &str = "\r\x1b[K";
+const REDRAW: Duration = Duration::from_millis(250);
+/// CI systems end a job that prints nothing for long.
+const REMINDER: Duration = Duration::from_mins(1);
+
+/// A step of a command that is under way. Only one step should run at a time.
+pub struct Step {
+    line: Arc<Line>,
+    ticker: JoinHandle<()>,
+}
+
+struct Line {
+    title: String,
+    detail: Mutex<String>,
+    started: Instant,
+    is_live: bool,
+}
+
+impl Step {
+    /// Starts a step. The title says what happens, such as `Installing Flux in prod-nyc1`.
+    pub fn start(title: impl Into<String>) -> Self {
+        let is_live = std::io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
+        let line = Arc::new(Line { title: title.into(), detail: Mutex::default(), started: Instant::now(), is_live });
+        line.show();
+        let shown = Arc::clone(&line);
+        let ticker = tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(if is_live { REDRAW } else { REMINDER }).await;
+                shown.show();
+            }
+        });
+        Self { line, ticker }
+    }
+
+    /// Says what the step does or waits for now.
+    pub fn update(&self, detail: impl Into<String>) {
+        let detail = detail.into();
+        let previous = std::mem::replace(&mut *self.line.detail.lock().unwrap_or_else(PoisonError::into_inner), detail.clone());
+        if previous != detail {
+            self.line.show();
+        }
+    }
+
+    /// Like [`Step::update`], for a detail that is not worth a line in a log.
+    pub fn hint(&self, detail: impl Into<String>) {
+        if self.line.is_live {
+            self.update(detail);
+        }
+    }
+
+    /// Prints a line that stays on the screen.
+    pub fn print(&self, message: &str) {
+        self.line.clear();
+        print_message(message);
+    }
+
+    /// Ends the step with its result, such as `Installed Flux in prod-nyc1`. To end it without a line, drop it.
+    pub fn finish(self, summary: impl AsRef<str>) {
+        self.print(&format!("✓ {}{}", summary.as_ref(), self.line.elapsed()));
+    }
+}
+
+impl Drop for Step {
+    fn drop(&mut self) {
+        self.ticker.abort();
+        self.line.clear();
+    }
+}
+
+impl Line {
+    fn show(&self) {
+        let detail = self.detail.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let separator = if detail.is_empty() { "" } else { ": " };
+        let text = escape_line(&format!("► {}{}{separator}{detail}", self.title, self.elapsed()));
+        if self.is_live {
+            // A line that wraps cannot be cleared.
+            let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(80, |(width, _)| usize::from(width.0));
+            let _ = write!(std::io::stderr().lock(), "{CLEAR_LINE}{}", one_line(&text, width.saturating_sub(1)));
+        } else {
+            print_message(&text);
+        }
+    }
+
+    fn clear(&self) {
+        if self.is_live {
+            let _ = write!(std::io::stderr().lock(), "{CLEAR_LINE}");
+        }
+    }
+
+    fn elapsed(&self) -> String {
+        let elapsed = self.started.elapsed();
+        if elapsed < Duration::from_secs(2) { String::new() } else { format!(" ({})", short(elapsed)) }
+    }
+}
+
+/// What a check of [`wait_until`] found.
+pub enum Poll<T> {
+    /// The wait is over.
+    Done(T),
+    /// What is still missing.
+    Pending(String),
+}
+
+/// Repeats a check until it is done, and shows what it waits for. A server that cannot be reached is tried again. Other errors
+/// end the wait.
+pub async fn wait_until<T>(step: &Step, timeout: Duration, mut check: impl AsyncFnMut() -> Result<Poll<T>>) -> Result<T> {
+    let mut missing = "no answer".to_owned();
+    let attempts = async {
+        let mut pause = Duration::from_millis(100);
+        loop {
+            missing = match check().await {
+                Ok(Poll::Done(value)) => return Ok(value),
+                Ok(Poll::Pending(reason)) => reason,
+                Err(error) if error.status() == Status::Unreachable => error.problem().to_owned(),
+                Err(error) => return Err(error),
+            };
+            step.update(&missing);
+            tokio::time::sleep(pause).await;
+            pause = (pause * 2).min(Duration::from_secs(3));
+        }
+    };
+    let result = tokio::time::timeout(timeout, attempts).await;
+    result.unwrap_or_else(|_| Err(Error::new(format!("timed out after {}: {missing}", short(timeout)))))
+}

@@ -1,0 +1,24 @@
+//! Finds the provider's binary.
+
+use std::path::PathBuf;
+
+use crate::error::{Error, Result};
+
+const NAME: &str = "terraform-provider-inferadb";
+const VARIABLE: &str = "INFERADB_PROVIDER";
+
+/// Returns `$INFERADB_PROVIDER`, or else the binary next to this program or on `PATH`.
+pub(super) fn locate() -> Result<PathBuf> {
+    if let Some(path) = std::env::var_os(VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from) {
+        return std::path::absolute(&path).ok().filter(|path| path.is_file()).ok_or_else(|| {
+            Error::new(format!("`{}` is not a file", path.display())).next(format!("Correct or unset `{VARIABLE}`."))
+        });
+    }
+    let beside = std::env::current_exe().ok().map(|program| program.with_file_name(NAME));
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let on_path = std::env::split_paths(&path).filter(|folder| folder.is_absolute()).map(|folder| folder.join(NAME));
+    let found = beside.into_iter().chain(on_path).find(|path| path.is_file());
+    found.ok_or_else(|| {
+        Error::new(format!("cannot find `{NAME}`")).next(format!("Run `make install`, or set `{VARIABLE}` to the binary."))
+    })
+}

@@ -1,0 +1,38 @@
+//! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is one of its commands.
+
+mod locate;
+
+use std::path::{Path, PathBuf};
+
+use crate::error::Result;
+use crate::fleet::Cluster;
+use crate::process::Program;
+use crate::secret::Secret;
+
+/// The program `terraform-provider-inferadb`.
+#[derive(Clone, Debug)]
+pub struct Provider {
+    path: PathBuf,
+}
+
+impl Provider {
+    /// Finds the binary.
+    pub fn locate() -> Result<Self> {
+        locate::locate().map(|path| Self { path })
+    }
+
+    /// Returns the path of the binary.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Prepares a command, such as `kubeconfig`.
+    pub fn command(&self, name: &str) -> Program {
+        Program::new(&self.path).arg(name)
+    }
+
+    /// Returns an admin's kubeconfig. It lasts longer than the longest wait of a command, and is not stored.
+    pub async fn kubeconfig(&self, cluster: &Cluster) -> Result<Secret> {
+        self.command("kubeconfig").args([&cluster.id(), "--ttl", "3h"]).output().await
+    }
+}

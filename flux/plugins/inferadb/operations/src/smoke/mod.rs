@@ -1,0 +1,97 @@
+//! The smoke test: uses InferaDB as a client does. Probes cannot replace it, because they pass while the engine and control
+//! refuse each other.
+
+mod client;
+mod requests;
+mod target;
+
+use std::time::Instant;
+
+use serde::Serialize;
+
+use crate::error::{Error, Result};
+use crate::output::{Report, Table};
+use crate::progress::Step;
+use requests::Session;
+pub use target::{Target, TargetArgs};
+
+/// The result of a smoke test.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Outcome {
+    cluster: String,
+    url: String,
+    passed: bool,
+    /// The checks up to the first that failed.
+    checks: Vec<Check>,
+    /// Why the temporary user still exists.
+    cleanup_error: Option<String>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Check {
+    name: &'static str,
+    passed: bool,
+    detail: String,
+    next_step: Option<String>,
+    milliseconds: u128,
+}
+
+/// Runs the test, and shows each check in `step`. A check that fails is part of the outcome.
+pub async fn run(target: &Target, step: &Step) -> Result<Outcome> {
+    let mut session = Session::new(target)?;
+    let mut checks = Checks { done: Vec::new(), step };
+    let passed = checks.run("tls", session.tls()).await
+        && checks.run("region", session.region()).await
+        && checks.run("token", session.token()).await
+        && checks.run("write", session.write()).await
+        && checks.run("allow", session.allow()).await
+        && checks.run("deny", session.deny()).await;
+    let cleanup_error = session.clean_up().await.err().map(|error| error.problem().to_owned());
+    Ok(Outcome { cluster: target.cluster.name.clone(), url: target.url.to_string(), passed, checks: checks.done, cleanup_error })
+}
+
+struct Checks<'a> {
+    done: Vec<Check>,
+    step: &'a Step,
+}
+
+impl Checks<'_> {
+    async fn run(&mut self, name: &'static str, check: impl Future<Output = Result<String>>) -> bool {
+        self.step.hint(name);
+        let started = Instant::now();
+        let (passed, detail, next_step) = match Box::pin(check).await {
+            Ok(detail) => (true, detail, None),
+            Err(error) => (false, error.problem().to_owned(), error.next_step().map(str::to_owned)),
+        };
+        self.done.push(Check { name, passed, detail, next_step, milliseconds: started.elapsed().as_millis() });
+        passed
+    }
+}
+
+impl Outcome {
+    /// Returns the check that failed, as an error.
+    pub fn failure(&self) -> Option<Error> {
+        let check = self.checks.iter().find(|check| !check.passed)?;
+        let error = Error::new(format!("the smoke test of `{}` failed at `{}`: {}", self.cluster, check.name, check.detail));
+        Some(check.next_step.iter().fold(error, Error::next))
+    }
+}
+
+impl Report for Outcome {
+    fn text(&self) -> String {
+        let mut table = Table::default();
+        for check in &self.checks {
+            table.row(&[&format!("{} {}", if check.passed { '✓' } else { '✗' }, check.name), &check.detail]);
+            if let Some(next_step) = &check.next_step {
+                table.row(&["", next_step]);
+            }
+        }
+        if let Some(error) = &self.cleanup_error {
+            table.row(&["! cleanup", &format!("the user `smoke-test` still exists: {error}")]);
+        }
+        let verdict = if self.passed { "serves InferaDB" } else { "failed the smoke test" };
+        format!("{}\n{} {verdict} at {}\n", table.text(), self.cluster, self.url)
+    }
+}

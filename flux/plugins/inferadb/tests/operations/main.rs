@@ -1,0 +1,6 @@
+//! Runs the commands for running clusters as a program, with one module for each command.
+
+#![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
+
+mod smoke;
+mod workspace;

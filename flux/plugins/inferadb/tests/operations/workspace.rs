@@ -1,0 +1,101 @@
+//! A repository with clusters, and the plugin running in it.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+/// The public name of every cluster.
+pub(crate) const PUBLIC_NAME: &str = "api.example.com";
+
+pub(crate) struct Workspace {
+    folder: TempDir,
+}
+
+/// A finished command.
+pub(crate) struct Run {
+    pub(crate) code: i32,
+    pub(crate) stdout: String,
+    pub(crate) stderr: String,
+}
+
+impl Workspace {
+    pub(crate) fn new() -> Self {
+        Self { folder: tempfile::tempdir().unwrap() }
+    }
+
+    pub(crate) fn path(&self, path: &str) -> PathBuf {
+        self.folder.path().join(path)
+    }
+
+    pub(crate) fn write(&self, path: &str, text: &str) -> PathBuf {
+        let path = self.path(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, text).unwrap();
+        path
+    }
+
+    /// Adds a cluster with a name such as `staging-nyc1`.
+    pub(crate) fn add_cluster(&self, name: &str, settings: &[(&str, &str)]) {
+        let (environment, region) = name.split_once('-').unwrap();
+        let mut data = json!({
+            "CLUSTER_NAME": name, "ENVIRONMENT": environment, "REGION": region, "PROVIDER_REGION": "us-east-1",
+            "DATABASE_ROLE": "active", "DNS_RECORD": "api", "DNS_ZONE": "example.com", "TLS_ISSUER": "letsencrypt-production",
+        });
+        for (key, value) in settings {
+            data[key] = json!(value);
+        }
+        let config_map =
+            json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "cluster-settings" }, "data": data });
+        self.write(&format!("flux/clusters/{name}/cluster-settings.yaml"), &config_map.to_string());
+    }
+
+    /// Prepares the plugin, with nothing of the user's environment but `PATH`.
+    pub(crate) fn command(&self, arguments: &str) -> Command {
+        let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_flux-inferadb")));
+        command.args(arguments.split_whitespace()).current_dir(self.folder.path()).stdin(Stdio::null());
+        command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).env("HOME", self.path("home"));
+        command.env("INFERADB_PROVIDER", self.path("provider/run"));
+        command
+    }
+
+    pub(crate) fn run(&self, arguments: &str) -> Run {
+        Run::of(&mut self.command(arguments))
+    }
+}
+
+impl Run {
+    pub(crate) fn of(command: &mut Command) -> Self {
+        let output = command.output().unwrap();
+        let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        println!("$ {:?}\n{stderr}{stdout}", command.get_args().collect::<Vec<_>>());
+        Self { code: output.status.code().unwrap(), stdout, stderr }
+    }
+
+    #[track_caller]
+    pub(crate) fn exits(self, code: i32) -> Self {
+        assert_eq!(self.code, code, "{}{}", self.stderr, self.stdout);
+        self
+    }
+
+    /// Checks for text on standard output or standard error.
+    #[track_caller]
+    pub(crate) fn says(self, text: &str) -> Self {
+        assert!(self.stdout.contains(text) || self.stderr.contains(text), "missing: {text}\n{}{}", self.stderr, self.stdout);
+        self
+    }
+
+    #[track_caller]
+    pub(crate) fn hides(self, texts: &[impl AsRef<str>]) -> Self {
+        for text in texts.iter().map(AsRef::as_ref) {
+            assert!(!self.stdout.contains(text) && !self.stderr.contains(text), "shown: {text}\n{}{}", self.stderr, self.stdout);
+        }
+        self
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        serde_json::from_str(&self.stdout).unwrap()
+    }
+}
