@@ -23,7 +23,7 @@ updates:
     directory: /acceptance-tests/sandbox/moto
     schedule: { interval: weekly }
   - package-ecosystem: terraform
-    directories: [/terraform/modules/*, /terraform/environments/*, /terraform/account]
+    directories: [/terraform/modules/*, /terraform/environments/*, /terraform/accounts/*]
     schedule: { interval: weekly }
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/*]

@@ -6,7 +6,8 @@ cd "$(dirname "$0")/.."
 usage() {
   cat <<'TEXT'
 Adds the region sfo1 to staging, replicates the database to it, compares the data, and deletes the region again, also after a failure.
-It applies staging without asking. You need its AWS credentials, the tailnet, Terraform, kubectl, Helm and jq.
+It applies staging without asking, but only plans that create or delete this region and change nothing else.
+You need its AWS credentials, the tailnet, Terraform, kubectl, Helm and jq.
 
 usage: scripts/dr-drill.sh [clean-up]
 
@@ -31,6 +32,28 @@ databases=(--source /var/run/fdb/remote.cluster --destination /var/run/fdb/local
 staging() { "${TERRAFORM:-terraform}" "-chdir=$environment" "$@"; }
 in_agent() { kubectl --namespace fdb-dr exec deployment/dr-agent --container agent -- "$@"; }
 
+# Prints the changes of a plan, except those with $action in a region that a drill has created.
+# shellcheck disable=SC2016
+foreign_changes='
+  [.resource_changes[]? | select(.mode == "managed" and .change.actions != ["no-op"])] as $changes
+  | [$changes[] | select(.address | startswith("terraform_data.drill[")) | .index] as $regions
+  | $changes[]
+  | ([.address | capture("^[a-z_.]+\\[\"(?<region>[^\"]+)\"").region][0]) as $region
+  | select(.change.actions != [$action] or ($regions | any(. == $region) | not))
+  | "  \(.change.actions | join(", ")): \(.address)"'
+
+# Applies a plan if all it does is to `create` or `delete` ($1) the drill's region. The other arguments are for the plan.
+apply_only() {
+  local changes
+  staging plan -input=false "-out=$work/plan" "${@:2}" || return
+  changes=$(staging show -json "$work/plan" | jq --raw-output --arg action "$1" "$foreign_changes") || return
+  if [ -n "$changes" ]; then
+    printf 'Did not apply the plan, because it does more than %s the region of the drill:\n%s\n' "$1" "$changes" >&2
+    return 1
+  fi
+  staging apply -input=false "$work/plan"
+}
+
 # Writes a new kubeconfig for the drill's cluster, and for no other.
 connect() {
   local id
@@ -47,8 +70,8 @@ clean_up() {
     echo 'Could not stop the replication. Follow "Remove a lost standby" in docs/runbooks/region-failover.md for staging-nyc1.' >&2
     result=1
   fi
-  if ! staging apply -input=false -auto-approve; then
-    echo 'Could not delete the region sfo1, and AWS keeps billing it. Run scripts/dr-drill.sh clean-up.' >&2
+  if ! apply_only delete; then
+    echo 'Could not delete the region sfo1, and AWS keeps billing it. Fix the cause, and run scripts/dr-drill.sh clean-up.' >&2
     result=1
   fi
   rm -rf "$work"
@@ -72,11 +95,13 @@ trap clean_up EXIT
 trap 'exit 130' INT TERM
 
 if [ "${1:-}" = clean-up ]; then
-  if staging output -json regions | jq --exit-status .sfo1 >/dev/null; then replicating=true; fi
+  # A permanent standby keeps its replication.
+  if staging state list | grep --fixed-strings 'terraform_data.drill["sfo1"]' >/dev/null &&
+    staging output -json regions | jq --exit-status .sfo1 >/dev/null; then replicating=true; fi
   exit 0
 fi
 
-staging apply -input=false -auto-approve -var-file=drill.tfvars
+apply_only create -var-file=drill.tfvars
 connect
 scripts/flux-bootstrap.sh staging-sfo1
 kubectl --namespace fdb-dr wait deployment/dr-agent --for create --timeout 45m

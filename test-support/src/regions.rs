@@ -17,7 +17,6 @@ pub fn remove_added(root: &Path) {
         }
         for environment in names(&root.join("terraform/environments")) {
             let folder = root.join("terraform/environments").join(environment);
-            let _ = fs::remove_file(folder.join(format!("{region}.tfvars")));
             let values = fs::read_to_string(folder.join("terraform.tfvars")).unwrap();
             let is_entry = |line: &&str| line.split_whitespace().take(3).eq([region.as_str(), "=", "{"]);
             let values: String = values.split_inclusive('\n').filter(|line| !is_entry(line)).collect();

@@ -4,25 +4,57 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
 
+use serde_json::json;
 use test_support::repository;
 
 use crate::database_scripts::World;
 
 /// The steps of a complete drill, as parts of their commands.
 const STEPS: [&str; 7] = [
-    "plan -input=false",
-    "-var-file=drill.tfvars",
+    "plan -input=false -detailed-exitcode",
+    "/plan: create",
     "flux-bootstrap.sh staging-sfo1",
     "fdbdr start",
     "dr-verify.sh",
     "fdbdr abort --cleanup",
-    "apply -input=false -auto-approve\n",
+    "/plan: delete",
 ];
+const MARKER: &str = r#"terraform_data.drill["sfo1"]"#;
+const CLUSTER: &str = r#"module.stack["sfo1"].module.cluster.inferadb_cluster.this"#;
+
+/// An address, and its actions separated by commas.
+type Change<'a> = (&'a str, &'a str);
+
+/// What Terraform answers.
+struct Staging<'a> {
+    creation: Vec<Change<'a>>,
+    deletion: Vec<Change<'a>>,
+    resources: Vec<&'a str>,
+}
+
+impl Default for Staging<'_> {
+    fn default() -> Self {
+        let plan = |action| vec![(MARKER, action), (CLUSTER, action), ("module.cost_alerts.aws_budgets_budget.this", "no-op")];
+        Self { creation: plan("create"), deletion: plan("delete"), resources: vec![MARKER, CLUSTER] }
+    }
+}
+
+/// Returns the output of `terraform show -json` for a plan.
+fn plan(changes: &[Change<'_>]) -> String {
+    let changes = changes.iter().map(|(address, actions)| {
+        let (index, actions) = ((*address == MARKER).then_some("sfo1"), actions.split(',').collect::<Vec<_>>());
+        json!({ "address": address, "mode": "managed", "index": index, "change": { "actions": actions } })
+    });
+    json!({ "resource_changes": changes.collect::<Vec<_>>() }).to_string()
+}
 
 /// Runs the drill while commands that match `failing` fail. Returns whether it succeeded, and the indexes of the steps that it
 /// took.
-fn drill(arguments: &[&str], failing: &str) -> (bool, Vec<usize>) {
+fn drill(staging: &Staging<'_>, arguments: &[&str], failing: &str) -> (bool, Vec<usize>) {
     let world = World::new();
+    fs::write(world.path("create"), plan(&staging.creation)).unwrap();
+    fs::write(world.path("delete"), plan(&staging.deletion)).unwrap();
+    fs::write(world.path("state"), staging.resources.join("\n")).unwrap();
     let scripts = world.path("scripts");
     fs::create_dir(&scripts).unwrap();
     symlink(repository().join("scripts/dr-drill.sh"), scripts.join("dr-drill.sh")).unwrap();
@@ -37,7 +69,7 @@ fn drill(arguments: &[&str], failing: &str) -> (bool, Vec<usize>) {
         .env("TMPDIR", world.path("out"))
         .output()
         .unwrap();
-    assert_eq!(fs::read_dir(world.path("out")).unwrap().count(), 0, "the kubeconfig must be deleted");
+    assert_eq!(fs::read_dir(world.path("out")).unwrap().count(), 0, "the kubeconfig and the plans must be deleted");
     let calls = world.read("calls");
     let steps = calls.split_inclusive('\n').filter_map(|call| STEPS.iter().position(|step| call.contains(step)));
     (output.status.success(), steps.collect())
@@ -50,14 +82,16 @@ fn the_drill_cleans_up_whatever_it_has_started() {
     for (failing, expected) in [
         ("nothing", all),
         (" plan ", &[0]),
-        ("drill.tfvars", &[0, 1, 6]),
+        ("drill.tfvars", &[0, 6]),
+        (" show ", &[0]),
+        ("plan: create", &[0, 1, 6]),
         ("rollout status", &[0, 1, 2, 6]),
         ("fdbdr start", &[0, 1, 2, 3, 5, 6]),
         ("dr-verify", all),
         ("fdbdr abort", all),
-        ("-auto-approve$", all),
+        ("plan: delete", all),
     ] {
-        let result = drill(&[], failing);
+        let result = drill(&Staging::default(), &[], failing);
         assert_eq!(result, (failing == "nothing", expected.to_vec()), "if `{failing}` fails");
     }
 }
@@ -65,6 +99,37 @@ fn the_drill_cleans_up_whatever_it_has_started() {
 #[test]
 #[ignore = "needs jq"]
 fn a_killed_drill_can_be_cleaned_up() {
-    let result = drill(&["clean-up"], "nothing");
+    let result = drill(&Staging::default(), &["clean-up"], "nothing");
     assert_eq!(result, (true, vec![5, 6]));
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn the_drill_changes_nothing_that_it_has_not_created() {
+    for foreign in [
+        (r#"module.stack["lon1"].module.cluster.inferadb_cluster.this"#, "delete"),
+        (r#"module.stack["lon1"].module.cluster.inferadb_cluster.this"#, "create"),
+        (r#"module.stack["nyc1"].module.cluster.inferadb_cluster.this"#, "update"),
+        (r#"module.region["nyc1"].inferadb_region.this"#, "create,delete"),
+        (r#"module.tailscale["nyc1"].aws_instance.this["sfo1"]"#, "delete"),
+        (r#"module.region["sfo1-b"].inferadb_region.this"#, "delete"),
+        (r#"module.region["sfo1"].inferadb_region.this"#, "delete,create"),
+        ("module.cost_alerts.aws_budgets_budget.this", "delete"),
+        ("module.cost_alerts.aws_budgets_budget.this", "forget"),
+    ] {
+        let mut staging = Staging::default();
+        staging.deletion.push(foreign);
+        assert_eq!(drill(&staging, &[], "nothing"), (false, vec![0, 1, 2, 3, 4, 5]), "{foreign:?}");
+        staging.creation.push(foreign);
+        assert_eq!(drill(&staging, &[], "nothing"), (false, vec![0]), "{foreign:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn cleaning_up_leaves_a_permanent_region_alone() {
+    let mut staging = Staging { creation: Vec::new(), deletion: Vec::new(), resources: vec![CLUSTER] };
+    assert_eq!(drill(&staging, &["clean-up"], "nothing"), (true, vec![6]), "its replication must continue");
+    staging.deletion.push((CLUSTER, "delete"));
+    assert_eq!(drill(&staging, &["clean-up"], "nothing"), (false, vec![]), "it was removed from the configuration");
 }

@@ -13,6 +13,7 @@ use crate::settings;
 use crate::tree::{Tree, copy, directories, files, read};
 
 const STAGING: &str = "environments/staging";
+const VALUES: &str = "terraform/environments/staging/terraform.tfvars";
 
 async fn add_and_remove_a_region() {
     let page = read("docs/adding-regions.md");
@@ -22,12 +23,13 @@ async fn add_and_remove_a_region() {
     }
     regions::remove_added(&tree.path());
     let regions_before = fs::read_to_string(tree.path().join("terraform/environments/staging/regions.tf")).unwrap();
+    let values_before = fs::read_to_string(tree.path().join(VALUES)).unwrap();
     let commands = commands(&page);
     // The sandbox's routers read no auth key, so the commands that store it do not run.
     let [new_region, _read, put_parameter, init, apply, output, apply_without, remove_files] = commands.as_slice() else {
         panic!("the page has other commands: {commands:#?}")
     };
-    let values = read("terraform/environments/staging/terraform.tfvars");
+    let values = read(VALUES);
     let parameter = values.split_once("auth_key_parameter = \"").unwrap().1.split('"').next().unwrap();
     assert!(put_parameter.contains(&format!("--region eu-west-2 --name {parameter} ")), "{put_parameter}");
 
@@ -56,8 +58,7 @@ async fn add_and_remove_a_region() {
     assert_eq!(formatted.code, Some(0), "{}", formatted.stdout);
 
     let [first, second] = tree.cidr_blocks();
-    tree.replace("terraform/environments/staging/lon1.tfvars", &[("10.30.0.0/16", &first), ("10.50.0.0/16", &second)]);
-    tree.replace("terraform/environments/staging/terraform.tfvars", &[("10.30.0.0/16", &first)]);
+    tree.replace(VALUES, &[("10.30.0.0/16", &first), ("10.50.0.0/16", &second)]);
 
     // Runs a command from the page in the copied tree.
     let run = async |command: &str, options: &[&str]| {
@@ -71,8 +72,12 @@ async fn add_and_remove_a_region() {
     run(apply, &["-json", "-auto-approve"]).await.succeeds();
     let output: serde_json::Value = serde_json::from_str(&run(output, &[]).await.stdout).unwrap();
     settings::assert_same(&output["lon1"], settings::read(&tree.path(), "staging-lon1"));
-    tree.plan(STAGING, &["-var-file=lon1.tfvars"]).await.is_empty_plan();
+    tree.plan(STAGING, &[]).await.is_empty_plan();
+    let drill = tree.plan(STAGING, &["-var-file=drill.tfvars"]).await.has_changes();
+    assert!(drill.planned().iter().all(|(address, action)| address.contains("sfo1") && action == "create"), "{}", drill.report());
 
+    fs::write(tree.path().join(VALUES), values_before).unwrap();
+    tree.replace(VALUES, &[("10.30.0.0/16", &first)]);
     let removed = run(apply_without, &["-json", "-auto-approve"]).await.succeeds();
     let only_deletes = removed.planned().iter().all(|(address, action)| address.contains("lon1") && action == "delete");
     assert!(only_deletes, "{}", removed.report());

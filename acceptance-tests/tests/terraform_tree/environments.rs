@@ -19,7 +19,7 @@ use crate::tree::{Tree, read};
 
 const PRODUCTION: &str = "environments/production";
 const STAGING: &str = "environments/staging";
-const SNAPSHOTS: &str = "example-etcd-snapshots";
+const SNAPSHOTS: &str = "inferadb-production-etcd-snapshots";
 
 /// Counts the nodes of a region by pool.
 fn pool_sizes(region: &Json) -> BTreeMap<String, usize> {
@@ -46,7 +46,7 @@ async fn start(kind: Kind) -> Tree {
     let [first, second] = tree.cidr_blocks();
     tree.replace(&format!("terraform/{PRODUCTION}/terraform.tfvars"), &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)]);
     tree.replace(&format!("terraform/{STAGING}/terraform.tfvars"), &[("10.30.0.0/16", &first)]);
-    tree.replace(&format!("terraform/{STAGING}/drill.tfvars"), &[("10.30.0.0/16", &first), ("10.40.0.0/16", &second)]);
+    tree.replace(&format!("terraform/{STAGING}/drill.tfvars"), &[("10.40.0.0/16", &second)]);
     tree
 }
 

@@ -5,10 +5,11 @@ use std::fs;
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
+use serde_json::json;
 use test_support::repository;
 
 use crate::fixtures::LOOPBACK;
-use crate::tree::TreeCopy;
+use crate::tree::{TreeCopy, files};
 
 /// Copies the tree, and adds a configuration with the committed variables of an environment. Returns its directory too.
 async fn only_variables(environment: &str) -> (TreeCopy, &'static str) {
@@ -16,8 +17,10 @@ async fn only_variables(environment: &str) -> (TreeCopy, &'static str) {
     let tree = TreeCopy::new(Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap());
     let path = tree.path().join("terraform").join(directory);
     fs::create_dir(&path).unwrap();
-    for file in ["variables.tf", "regions.tf", "terraform.tfvars"] {
-        fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), path.join(file)).unwrap();
+    for file in files(&format!("terraform/environments/{environment}")) {
+        if ["variables.tf", "regions.tf", "environment.tf", "drill.tf", "terraform.tfvars", "drill.tfvars"].contains(&file.as_str()) {
+            fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), path.join(file)).unwrap();
+        }
     }
     tree.get(directory).await;
     (tree, directory)
@@ -71,4 +74,36 @@ async fn requires_access_to_the_apis() {
     plan(LOOPBACK, "-var=public_endpoint=true").await.succeeds();
     // The subnet routers are enough.
     plan("[]", "-var=public_endpoint=false").await.succeeds();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
+async fn a_drill_only_adds_a_region() {
+    let (tree, directory) = only_variables("staging").await;
+    let output = "output \"dns\" {\n  value = { for name in keys(local.regions) : name => local.region_values[name].has_dns_record }\n}\n";
+    let folder = tree.path().join("terraform").join(directory);
+    fs::write(folder.join("outputs.tf"), output).unwrap();
+    let london = r#"{ name = "lon1" }, module.sfo1.region"#;
+    tree.replace(&format!("terraform/{directory}/regions.tf"), &[("module.sfo1.region", london)]);
+    let regions = |second: &str| {
+        let nyc1 = r#"nyc1={cidr_block="10.30.0.0/16",pod_cidr="10.130.0.0/16",service_cidr="10.230.0.0/16",failover="PRIMARY"}"#;
+        let blocks = r#"cidr_block="10.50.0.0/16",pod_cidr="10.150.0.0/16",service_cidr="10.250.0.0/16""#;
+        format!(r#"-var=regions={{{nyc1},{second}={{{blocks},failover="SECONDARY"}}}}"#)
+    };
+    let drill = "-var-file=drill.tfvars";
+    tree.apply(directory, &[&regions("lon1"), drill]).await.succeeds();
+    assert_eq!(tree.output(directory, "dns").await, json!({ "nyc1": true, "lon1": true, "sfo1": false }));
+    tree.plan(directory, &[&regions("sfo1"), drill]).await.fails().says(&["`drill_regions` is also in `regions`"]);
+    tree.plan(directory, &[&regions("lon1").replace("10.50.", "10.40."), drill]).await.fails().says(&["overlap"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
+async fn refuses_a_snapshot_bucket_outside_the_permissions_boundary() {
+    let (tree, directory) = only_variables("staging").await;
+    let bucket = |name: &str| format!("-var=etcd_snapshots={{bucket=\"{name}\"}}");
+    let (prefix, foreign) = ("-var=bucket_prefix=acme", bucket("acme-production-etcd"));
+    tree.plan(directory, &[prefix, &foreign]).await.fails().says(&["must start with `acme-staging-`"]);
+    tree.plan(directory, &[prefix, &foreign, "-var=permissions_boundary=mine"]).await.succeeds();
+    tree.plan(directory, &[prefix, &bucket("acme-staging-etcd")]).await.succeeds();
 }

@@ -1,5 +1,5 @@
 # AWS resources for the workloads: IAM roles, buckets for logs, traces and metrics, Tailscale routers and a budget.
-# terraform/account creates the DNS zone and the bucket for the state.
+# terraform/accounts creates the DNS zone, the bucket for the state and the permissions boundary.
 
 provider "aws" {
   # For resources without a region, such as IAM and budgets. All others set their own.
@@ -14,6 +14,17 @@ provider "aws" {
   }
 }
 
+data "aws_partition" "this" {}
+
+data "aws_caller_identity" "this" {}
+
+locals {
+  permissions_boundary = coalesce(
+    var.permissions_boundary,
+    "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:policy/inferadb-${local.environment}-boundary",
+  )
+}
+
 module "workload_roles" {
   source   = "../../modules/workload-roles"
   for_each = local.regions
@@ -23,7 +34,7 @@ module "workload_roles" {
   provider_region      = each.value.provider_region
   cluster_name         = "${local.cluster_prefix}-${each.key}"
   oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
-  permissions_boundary = var.permissions_boundary
+  permissions_boundary = local.permissions_boundary
 
   dns_zone             = var.dns_zone
   backup_bucket        = module.stack[each.key].backup_bucket
@@ -39,7 +50,7 @@ module "node_termination_queue" {
   provider_region      = each.value.provider_region
   cluster_name         = "${local.cluster_prefix}-${each.key}"
   oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
-  permissions_boundary = var.permissions_boundary
+  permissions_boundary = local.permissions_boundary
 }
 
 module "observability" {
@@ -50,10 +61,10 @@ module "observability" {
   region          = each.key
   provider_region = each.value.provider_region
   bucket_prefix   = var.bucket_prefix
-  force_destroy   = var.regions[each.key].force_destroy
+  force_destroy   = local.region_values[each.key].force_destroy
 
   oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
-  permissions_boundary = var.permissions_boundary
+  permissions_boundary = local.permissions_boundary
 
   stores = {
     loki   = { retention_days = var.observability_retention_days.logs }
@@ -73,12 +84,13 @@ module "tailscale" {
   network_id           = module.region[each.key].network_id
   subnet_ids           = { for zone in slice(each.value.zones, 0, 2) : zone => module.region[each.key].subnet_ids[zone] }
   public               = false
-  permissions_boundary = var.permissions_boundary
-  routes               = [var.regions[each.key].cidr_block]
+  permissions_boundary = local.permissions_boundary
+  routes               = [local.region_values[each.key].cidr_block]
+  advertised_tags      = ["tag:subnet-router-${local.environment}"]
   auth_key_parameter   = var.tailscale.auth_key_parameter
 }
 
-# terraform/account activates the cost allocation tag for all environments.
+# terraform/accounts activates the cost allocation tag.
 module "cost_alerts" {
   source = "../../modules/cost-alerts"
 

@@ -42,7 +42,7 @@ output "oidc_issuer_url" {
 
 output "oidc_documents" {
   description = "Documents that you must publish at `oidc_issuer_url`, by region and path. Only for regions that set it."
-  value       = { for name, stack in module.stack : name => stack.oidc_documents if var.regions[name].oidc_issuer_url != null }
+  value       = { for name, stack in module.stack : name => stack.oidc_documents if local.region_values[name].oidc_issuer_url != null }
 }
 
 output "observability_buckets" {

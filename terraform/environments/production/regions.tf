@@ -10,5 +10,5 @@ module "sfo1" {
 
 locals {
   known_regions = { for region in [module.nyc1.region, module.sfo1.region] : region.name => region }
-  regions       = { for name in keys(var.regions) : name => local.known_regions[name] }
+  regions       = { for name in keys(local.region_values) : name => local.known_regions[name] }
 }

@@ -22,14 +22,19 @@ variable "regions" {
   }))
 
   validation {
-    condition     = alltrue([for name in keys(var.regions) : contains(keys(local.known_regions), name)])
+    condition     = alltrue([for name in concat(keys(var.regions), keys(var.drill_regions)) : contains(keys(local.known_regions), name)])
     error_message = "`regions` contains an unknown region. Use ${join(", ", keys(local.known_regions))}, or add a region as docs/adding-regions.md describes."
+  }
+
+  validation {
+    condition     = length(setintersection(keys(var.regions), keys(var.drill_regions))) == 0
+    error_message = "A region in `drill_regions` is also in `regions`. A drill deletes its region at the end, so choose another one in drill.tfvars."
   }
 
   # CIDR blocks overlap if they are equal after shortening both to the shorter prefix.
   validation {
     condition = alltrue(flatten([
-      for blocks in [flatten([for region in values(var.regions) : [region.cidr_block, region.pod_cidr, region.service_cidr]])] : [
+      for blocks in [flatten([for regions in [var.regions, var.drill_regions] : [for region in values(regions) : [region.cidr_block, region.pod_cidr, region.service_cidr]]])] : [
         for index, a in blocks : [
           for b in slice(blocks, index + 1, length(blocks)) : try(
             cidrhost("${split("/", a)[0]}/${min(split("/", a)[1], split("/", b)[1])}", 0) != cidrhost("${split("/", b)[0]}/${min(split("/", a)[1], split("/", b)[1])}", 0),
@@ -50,6 +55,17 @@ variable "regions" {
     )
     error_message = "Failover needs one `PRIMARY` and at most one `SECONDARY` region. A single region can omit `failover`. A third region needs its own DNS name (docs/adding-regions.md)."
   }
+}
+
+variable "drill_regions" {
+  description = "Temporary regions of a disaster recovery drill, in addition to `regions`. An apply without them deletes them, with their volumes and the content of their buckets."
+  type = map(object({
+    cidr_block   = string
+    pod_cidr     = string
+    service_cidr = string
+  }))
+  default  = {}
+  nullable = false
 }
 
 variable "dns_zone" {
@@ -109,7 +125,7 @@ variable "talos_api_allowed_cidrs" {
 }
 
 variable "permissions_boundary" {
-  description = "ARN of the policy that limits the permissions of the IAM roles of nodes, pods, backup replication and subnet routers."
+  description = "ARN of the policy that limits the permissions of the IAM roles of nodes, pods, backup replication and subnet routers. Defaults to the policy that terraform/accounts creates."
   type        = string
   default     = null
 }
@@ -169,10 +185,15 @@ variable "etcd_snapshots" {
     kms_key_arn = optional(string)
   })
   default = null
+
+  validation {
+    condition     = var.permissions_boundary != null || try(startswith(var.etcd_snapshots.bucket, "${var.bucket_prefix}-${local.environment}-"), true)
+    error_message = "The name of the bucket in `etcd_snapshots` must start with `${var.bucket_prefix}-${local.environment}-`, because the permissions boundary allows no other buckets. Use such a bucket, or set your own `permissions_boundary`."
+  }
 }
 
 variable "bucket_prefix" {
-  description = "Prefix of all bucket names. Change it if another account already uses the names."
+  description = "Prefix of all bucket names. Change it, here and in terraform/accounts, if another account already uses the names."
   type        = string
   default     = "inferadb"
 
@@ -198,7 +219,7 @@ variable "active_region" {
   default     = null
 
   validation {
-    condition     = var.active_region == null ? true : contains(keys(var.regions), var.active_region)
+    condition     = var.active_region == null ? true : contains(concat(keys(var.regions), keys(var.drill_regions)), var.active_region)
     error_message = "`active_region` must be one of `regions`."
   }
 }

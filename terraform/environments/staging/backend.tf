@@ -1,10 +1,10 @@
-# Uncomment this block before the first apply, with the values from `terraform -chdir=../../account output -raw backend`. Without
+# Uncomment this block before the first apply, with the values from `terraform -chdir=../../accounts/staging output -raw backend`. Without
 # it, the state, which contains the clusters' secrets, is a local file. To move an existing state, run
 # `terraform init -migrate-state`.
 #
 # terraform {
 #   backend "s3" {
-#     bucket       = ""                             # `state_bucket` in terraform/account
+#     bucket       = ""                             # `state_bucket` in terraform/accounts/staging
 #     key          = "staging/terraform.tfstate"
 #     region       = ""                             # region of the bucket
 #     encrypt      = true

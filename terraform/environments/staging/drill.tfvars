@@ -1,9 +1,8 @@
-# Adds a second region to staging for a disaster recovery drill:
+# Adds a region to staging for a disaster recovery drill:
 #
 #   terraform apply -var-file=drill.tfvars    # start the drill
 #   terraform apply                           # delete the region again, with its volumes and the content of its buckets
 
-regions = {
-  nyc1 = { cidr_block = "10.30.0.0/16", pod_cidr = "10.130.0.0/16", service_cidr = "10.230.0.0/16", failover = "PRIMARY" }
-  sfo1 = { cidr_block = "10.40.0.0/16", pod_cidr = "10.140.0.0/16", service_cidr = "10.240.0.0/16", failover = "SECONDARY", force_destroy = true }
+drill_regions = {
+  sfo1 = { cidr_block = "10.40.0.0/16", pod_cidr = "10.140.0.0/16", service_cidr = "10.240.0.0/16" }
 }

@@ -6,7 +6,7 @@ locals {
 
   # One name for all regions. It points to the secondary while the primary is unhealthy.
   dns = {
-    for name, region in var.regions : name => {
+    for name, region in local.region_values : name => {
       zone         = var.dns_zone
       record       = var.dns_record
       failover     = region.failover
@@ -30,12 +30,12 @@ module "region" {
   provider_type          = each.value.provider_type
   provider_region        = each.value.provider_region
   zones                  = each.value.zones
-  cidr_block             = var.regions[each.key].cidr_block
+  cidr_block             = local.region_values[each.key].cidr_block
   topology               = "private"
   single_nat_gateway     = var.single_nat_gateway
   public_ingress         = true
   ingress_proxy_protocol = true # for rate limits per client
-  dns                    = local.dns[each.key]
+  dns                    = local.region_values[each.key].has_dns_record ? local.dns[each.key] : null
 }
 
 moved {
@@ -55,9 +55,9 @@ module "stack" {
   environment  = local.environment
   region       = each.value
   cluster_name = "${local.cluster_prefix}-${each.key}"
-  cidr_block   = var.regions[each.key].cidr_block
-  pod_cidr     = var.regions[each.key].pod_cidr
-  service_cidr = var.regions[each.key].service_cidr
+  cidr_block   = local.region_values[each.key].cidr_block
+  pod_cidr     = local.region_values[each.key].pod_cidr
+  service_cidr = local.region_values[each.key].service_cidr
   dns          = local.dns[each.key]
 
   existing_region = module.region[each.key]
@@ -65,24 +65,24 @@ module "stack" {
 
   # Connections through the subnet routers come from the network itself.
   public_endpoint              = var.public_endpoint
-  kubernetes_api_allowed_cidrs = concat(var.kubernetes_api_allowed_cidrs, [var.regions[each.key].cidr_block])
-  talos_api_allowed_cidrs      = concat(var.talos_api_allowed_cidrs, [var.regions[each.key].cidr_block])
+  kubernetes_api_allowed_cidrs = concat(var.kubernetes_api_allowed_cidrs, [local.region_values[each.key].cidr_block])
+  talos_api_allowed_cidrs      = concat(var.talos_api_allowed_cidrs, [local.region_values[each.key].cidr_block])
 
   cloud_integration    = true
-  oidc_issuer_url      = var.regions[each.key].oidc_issuer_url
-  permissions_boundary = var.permissions_boundary
-  delete_volumes       = var.regions[each.key].force_destroy
+  oidc_issuer_url      = local.region_values[each.key].oidc_issuer_url
+  permissions_boundary = local.permissions_boundary
+  delete_volumes       = local.region_values[each.key].force_destroy
 
   control_plane       = var.control_plane
   worker_pools        = var.worker_pools
   fdb_redundancy_mode = var.fdb_redundancy_mode
   backup = var.backup == null ? null : merge(var.backup, {
     bucket_prefix = var.bucket_prefix
-    force_destroy = var.backup.force_destroy || var.regions[each.key].force_destroy
+    force_destroy = var.backup.force_destroy || local.region_values[each.key].force_destroy
   })
 
   etcd_snapshots = var.etcd_snapshots
-  restore_from   = var.regions[each.key].restore_from
+  restore_from   = local.region_values[each.key].restore_from
 
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
@@ -91,18 +91,18 @@ module "stack" {
     file("${local.patches}/common/logs.yaml"),
     file("${local.patches}/machines/sysctls.yaml"),
     file("${local.patches}/production/hardening.yaml"),
-    file("${local.patches}/${var.regions[each.key].talos_patches}/common/kubelet.yaml"),
-    file("${local.patches}/${var.regions[each.key].talos_patches}/production/kubelet.yaml"),
+    file("${local.patches}/${local.region_values[each.key].talos_patches}/common/kubelet.yaml"),
+    file("${local.patches}/${local.region_values[each.key].talos_patches}/production/kubelet.yaml"),
   ]
   control_plane_patches = [
     file("${local.patches}/common/cilium.yaml"),
-    file("${local.patches}/${var.regions[each.key].talos_patches}/common/no-flannel.yaml"),
-    file("${local.patches}/${var.regions[each.key].talos_patches}/${local.environment}/audit.yaml"),
-    file("${local.patches}/${var.regions[each.key].talos_patches}/production/pod-security.yaml"),
+    file("${local.patches}/${local.region_values[each.key].talos_patches}/common/no-flannel.yaml"),
+    file("${local.patches}/${local.region_values[each.key].talos_patches}/${local.environment}/audit.yaml"),
+    file("${local.patches}/${local.region_values[each.key].talos_patches}/production/pod-security.yaml"),
     file("${local.patches}/production/talos-api-access.yaml"),
   ]
 
-  active_region       = { name = local.active_region, service_cidr = var.regions[local.active_region].service_cidr }
+  active_region       = { name = local.active_region, service_cidr = local.region_values[local.active_region].service_cidr }
   settings            = var.settings
   deletion_protection = var.deletion_protection
 }

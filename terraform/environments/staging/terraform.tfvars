@@ -4,7 +4,7 @@
 # Create account.auto.tfvars next to this file, which Git ignores, with the values of your account:
 #
 #   allowed_account_ids = ["123456789012"]
-#   etcd_snapshots      = { bucket = "example-etcd-snapshots" }
+#   etcd_snapshots      = { bucket = "inferadb-staging-etcd-snapshots" }
 #
 # It overrides this file, so also set `dns_zone`, `costs` and, if the bucket names are taken, `bucket_prefix`. See
 # terraform/README.md.

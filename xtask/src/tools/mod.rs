@@ -25,7 +25,7 @@ pub(crate) use self::installed::{REQUIRED, find, require};
 pub(crate) use self::unavailable::Unavailable;
 
 /// The versions of `hashicorp/aws` that the modules accept.
-const HASHICORP_AWS: &str = "terraform/account/versions.tf";
+const HASHICORP_AWS: &str = "terraform/accounts/staging/versions.tf";
 
 #[derive(clap::Args)]
 pub(crate) struct Args {

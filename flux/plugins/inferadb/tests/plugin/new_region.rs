@@ -130,12 +130,12 @@ fn recreates_a_removed_region_exactly() {
     ]));
     let after = files(&repo);
     for (path, text) in &before {
-        if path.starts_with("flux/") || path.starts_with("terraform/") && !path.ends_with("/drill.tfvars") {
+        if path.starts_with("flux/") || path.starts_with("terraform/") && !path.contains("/staging/") || *path == regions {
             assert_eq!(after.get(path), Some(text), "{path}");
         }
     }
     let entry = "sfo1 = { cidr_block = \"10.40.0.0/16\", pod_cidr = \"10.140.0.0/16\", service_cidr = \"10.240.0.0/16\", failover = \"SECONDARY\" }";
-    assert!(read(&repo, "terraform/environments/staging/sfo1.tfvars").contains(entry));
+    assert!(read(&repo, "terraform/environments/staging/terraform.tfvars").contains(entry));
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn adds_a_region_that_builds_and_validates() {
     for step in [
         "1. Check that your AWS account",
         "   $ aws ssm put-parameter --region eu-west-2 --name /inferadb/staging/tailscale --type SecureString",
-        "   $ terraform -chdir=terraform/environments/staging apply -var-file=lon1.tfvars\n",
+        "   $ terraform -chdir=terraform/environments/staging apply\n",
         "   $ KUBECONFIG=$PWD/kubeconfig GIT_PASSWORD=$TOKEN scripts/flux-bootstrap.sh staging-lon1\n",
     ] {
         assert!(steps.contains(step), "{step}: {steps}");
@@ -174,8 +174,32 @@ fn adds_a_region_that_builds_and_validates() {
     refuses(
         &repo,
         &LONDON[1..],
-        &["already exists: module `lon1`", "`terraform/environments/staging/lon1.tfvars`", "`flux/clusters/staging-lon1`"],
+        &["already exists: module `lon1`", "`flux/clusters/staging-lon1`"],
     );
+}
+
+/// Terraform only loads some files by itself, and the last one that sets `regions` wins.
+#[test]
+#[ignore = "needs kustomize"]
+fn writes_values_that_every_apply_reads() {
+    let repo = tree();
+    for (file, text) in [
+        ("mine.auto.tfvars", "regions = {}\n"),
+        ("mine.auto.tfvars.json", r#"{"regions": {}}"#),
+        ("terraform.tfvars.json", r#"{"regions": {}}"#),
+    ] {
+        let path = format!("terraform/environments/staging/{file}");
+        repo.write(&path, text);
+        refuses(&repo, &LONDON[1..], &[&path, "Move `regions` to `terraform.tfvars`"]);
+        repo.remove(&path);
+    }
+    let values = "terraform/environments/staging/terraform.tfvars";
+    edit(&repo, values, "\"PRIMARY\" }\n", "\"PRIMARY\" } # the first\n  # more to come\n");
+    let before = files(&repo);
+    assert_success(&repo.run(&LONDON));
+    let entry = "  lon1 = { cidr_block = \"10.50.0.0/16\", pod_cidr = \"10.150.0.0/16\", service_cidr = \"10.250.0.0/16\", failover = \"SECONDARY\" }\n";
+    assert_eq!(read(&repo, values), before[values].replace("# more to come\n", &format!("# more to come\n{entry}")));
+    assert!(files(&repo).keys().all(|path| before.contains_key(path) || !path.starts_with("terraform/environments/")));
 }
 
 #[test]
@@ -202,8 +226,8 @@ fn refuses_invalid_and_existing_names() {
     for name in ["Lon1", "lon_1", "-lon", "1lon", "lon-", "../lon1", "", "for", long.as_str()] {
         refuses(&repo, &["--provider=aws", "--env=staging", "--", name], &["invalid region name", "1 to 24"]);
     }
-    // The environment has modules and files with these names.
-    for name in ["stack", "tailscale", "nyc1", "drill", "terraform"] {
+    // The environment has modules with these names.
+    for name in ["stack", "tailscale", "nyc1"] {
         refuses(&repo, &[name, "--provider=aws", "--env=staging", "--provider-region=eu-west-1"], &["already exists"]);
     }
     refuses(
@@ -299,7 +323,7 @@ fn adds_a_second_region_that_another_environment_has() {
         &["terraform/regions/london/aws/variables.tf", "eu-west-2"],
     );
     assert_success(&repo.run(&other));
-    let written = read(&repo, "terraform/environments/production/london.tfvars");
+    let written = read(&repo, "terraform/environments/production/terraform.tfvars");
     assert!(written.contains("  nyc1   = { cidr_block = \"10.10.0.0/16\", pod_cidr = \"10.110.0.0/16\", service_cidr = \"10.210.0.0/16\", failover = \"PRIMARY\" }\n"), "{written}");
     // Staging's new region has taken the blocks of sfo1.
     assert!(written.contains("  london = { cidr_block = \"10.50.0.0/16\""), "{written}");
@@ -315,7 +339,7 @@ fn adds_a_second_region_that_another_environment_has() {
 #[ignore = "needs kustomize"]
 fn adds_regions_with_any_names() {
     let name = "[a-z]([a-z0-9-]{0,22}[a-z0-9])?";
-    let taken = ["stack", "tailscale", "observability", "nyc1", "sfo1", "drill", "terraform", "for"];
+    let taken = ["stack", "tailscale", "observability", "nyc1", "sfo1", "for"];
     let strategy = proptest::collection::btree_set(name.prop_filter("free", move |name| !taken.contains(&name.as_str())), 1..5);
     let mut runner = TestRunner::new(Config { cases: 6, failure_persistence: None, ..Config::default() });
     let ran = runner.run(
@@ -333,6 +357,10 @@ fn adds_regions_with_any_names() {
                     name,
                 ]);
                 prop_assert_eq!(ran.code, 0, "{}", ran.err);
+                // An environment has two regions at most. Keep the CIDR blocks in use.
+                let values = "terraform/environments/staging/terraform.tfvars";
+                repo.write(&format!("terraform/environments/staging/earlier-{name}.tfvars"), &read(&repo, values));
+                repo.git(&["checkout", "--", values]);
             }
             let clusters: Vec<Value> = names.iter().map(|name| settings(&repo, &format!("staging-{name}"))).collect();
             let pod_blocks: BTreeSet<&str> = clusters.iter().map(|settings| settings["POD_CIDR"].as_str().unwrap()).collect();

@@ -1,6 +1,6 @@
 //! The environment that gets the region: which regions it supports (`regions.tf`), and which it has (`terraform.tfvars`).
 
-use std::fmt::Write as _;
+use std::ops::Range;
 use std::path::Path;
 
 use hcl_edit::expr::{Array, Expression};
@@ -9,9 +9,9 @@ use super::changes::Changes;
 use super::cidr_blocks::CidrBlocks;
 use super::environments::{ENVIRONMENTS, environment_names, files_with_extension};
 use super::error::RegionError;
-use super::hcl::{HclFile, entries, label, replace_ranges, string_entry};
+use super::hcl::{HclFile, key_name, label, replace_ranges, string_entry};
 use super::region::Region;
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 pub(super) struct Environment {
     pub(super) name: String,
@@ -28,8 +28,9 @@ pub(super) struct Environment {
 struct RegionEntry<'e> {
     name: &'e str,
     failover: Option<&'e str>,
-    /// The text of the value.
-    text: &'e str,
+    /// The positions in the file.
+    key: Range<usize>,
+    value: Range<usize>,
 }
 
 impl Environment {
@@ -46,6 +47,7 @@ impl Environment {
             let hcl = HclFile::read(root, &format!("{folder}/{file}"))?;
             modules.extend(hcl.blocks("module").filter_map(|block| Some((label(block)?.to_owned(), hcl.path.clone()))));
         }
+        check_not_overridden(root, &folder)?;
         let regions_file = HclFile::read(root, &format!("{folder}/regions.tf"))?;
         let values_file = HclFile::read(root, &format!("{folder}/terraform.tfvars"))?;
         Ok(Environment { name: name.to_owned(), folder, regions_file, values_file, modules })
@@ -59,11 +61,6 @@ impl Environment {
     pub(super) fn provider(&self) -> Result<&str> {
         let source = self.regions_file.blocks("module").find_map(|block| block.body.get_attribute("source")?.value.as_str());
         source.and_then(|source| source.rsplit('/').next()).ok_or_else(|| self.regions_file.missing("module of a region"))
-    }
-
-    /// Returns the path of the `.tfvars` file that creates a region.
-    pub(super) fn region_values_path(&self, region: &str) -> String {
-        format!("{}/{region}.tfvars", self.folder)
     }
 
     /// Returns an error if the environment cannot have another region.
@@ -102,10 +99,13 @@ impl Environment {
     fn regions(&self) -> Result<Vec<RegionEntry<'_>>> {
         let file = &self.values_file;
         let Some(regions) = file.object("regions") else { return Err(file.missing("object `regions`")) };
-        entries(regions)
-            .map(|(name, value)| {
-                let Some(object) = value.as_object() else { return Err(file.missing(format!("object `regions.{name}`"))) };
-                Ok(RegionEntry { name, failover: string_entry(object, "failover"), text: file.text_of(object)? })
+        regions
+            .iter()
+            .map(|(key, value)| {
+                let Some(name) = key_name(key) else { return Err(file.missing("literal names in `regions`")) };
+                let Some(object) = value.expr().as_object() else { return Err(file.missing(format!("object `regions.{name}`"))) };
+                let failover = string_entry(object, "failover");
+                Ok(RegionEntry { name, failover, key: file.span_of(key)?, value: file.span_of(object)? })
             })
             .collect()
     }
@@ -119,11 +119,10 @@ impl Environment {
         }
     }
 
-    /// Adds the region to `regions.tf`, and the `.tfvars` file that creates it.
+    /// Adds the region to `regions.tf`, and to `terraform.tfvars`, which every apply reads.
     pub(super) fn add_region(&self, region: &Region, cidr_blocks: &CidrBlocks, changes: &mut Changes<'_>) -> Result<()> {
         changes.edit(&self.regions_file.path, &self.regions_file.text, self.regions_file_with(region)?);
-        let values = self.region_values(region, cidr_blocks)?;
-        changes.add(self.region_values_path(&region.name), values.into_bytes());
+        changes.edit(&self.values_file.path, &self.values_file.text, self.values_file_with(region, cidr_blocks)?);
         Ok(())
     }
 
@@ -153,36 +152,55 @@ impl Environment {
         Ok(text)
     }
 
-    /// Returns the values for existing regions and the new one.
-    fn region_values(&self, region: &Region, cidr_blocks: &CidrBlocks) -> Result<String> {
+    /// Returns `terraform.tfvars` with another entry in `regions`. Comments and the other entries stay.
+    fn values_file_with(&self, region: &Region, cidr_blocks: &CidrBlocks) -> Result<String> {
+        let file = &self.values_file;
+        let Some(regions) = file.object("regions") else { return Err(file.missing("object `regions`")) };
         let existing = self.regions()?;
         let (name, role) = (&region.name, self.failover_role()?);
-        let mut entries: Vec<(&str, String)> = Vec::new();
+        // `terraform fmt` aligns entries of one line each.
+        let has_long_entry = existing.iter().any(|entry| file.text[entry.value.clone()].contains('\n'));
+        let longest = existing.iter().map(|entry| entry.name.len()).fold(name.len(), usize::max);
+        let width = if has_long_entry { 0 } else { longest };
+        let mut edits = Vec::new();
         for entry in &existing {
+            let value = &file.text[entry.value.clone()];
             // A single region needs no failover role.
-            let value = if entry.failover.is_some() { entry.text.to_owned() } else { with_primary_role(entry.text) };
-            entries.push((entry.name, value));
+            let value = if entry.failover.is_some() { value.to_owned() } else { with_primary_role(value) };
+            edits.push((entry.key.start..entry.value.end, format!("{:<width$} = {value}", entry.name)));
         }
         let CidrBlocks { network, pods, services } = cidr_blocks;
         let value = format!(
             "{{ cidr_block = \"{network}\", pod_cidr = \"{pods}\", service_cidr = \"{services}\", failover = \"{role}\" }}"
         );
-        entries.push((name, value));
-        // `terraform fmt` aligns entries of one line each.
-        let has_long_entry = existing.iter().any(|entry| entry.text.contains('\n'));
-        let width = if has_long_entry { 0 } else { entries.iter().map(|(name, _)| name.len()).max().unwrap_or(0) };
-        let others = existing.iter().map(|entry| entry.name).collect::<Vec<_>>().join(" and ");
-        let others = if others.is_empty() { String::new() } else { format!(", in addition to {others}") };
-        let mut text = format!(
-            "# Creates region {name}{others}: terraform apply -var-file={name}.tfvars\n# Without this file, `terraform apply` deletes {name}.\n\nregions = {{\n"
-        );
-        for (name, value) in entries {
-            let _ = writeln!(text, "  {name:<width$} = {value}");
-        }
-        text.push_str("}\n");
-        HclFile::parse(&self.region_values_path(name), text.clone())?;
+        let closing_brace = file.span_of(regions)?.end - 1;
+        let end = file.text[..closing_brace].trim_end().len();
+        edits.push((end..closing_brace, format!("\n  {name:<width$} = {value}\n")));
+        let text = replace_ranges(&file.text, edits);
+        HclFile::parse(&file.path, text.clone())?;
         Ok(text)
     }
+}
+
+/// Returns an error if Terraform loads another file after `terraform.tfvars` that sets `regions`.
+fn check_not_overridden(root: &Path, folder: &str) -> Result<()> {
+    let mut files = files_with_extension(root, folder, "tfvars")?;
+    files.extend(files_with_extension(root, folder, "json")?);
+    for file in files {
+        let path = format!("{folder}/{file}");
+        let overrides = if file.ends_with(".auto.tfvars") {
+            HclFile::read(root, &path)?.body.has_attribute("regions")
+        } else if file.ends_with(".auto.tfvars.json") || file == "terraform.tfvars.json" {
+            let text = std::fs::read(root.join(&path)).map_err(|source| Error::Read { path: root.join(&path), source })?;
+            serde_json::from_slice::<serde_json::Value>(&text).is_ok_and(|values| values.get("regions").is_some())
+        } else {
+            false
+        };
+        if overrides {
+            return Err(RegionError::RegionsOverridden { path }.into());
+        }
+    }
+    Ok(())
 }
 
 /// Adds the failover role to the text of an object.

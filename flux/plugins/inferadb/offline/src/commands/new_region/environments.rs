@@ -37,7 +37,7 @@ pub(super) fn used_cidr_blocks(root: &Path, environment: &str) -> Result<Vec<(St
     let mut used = Vec::new();
     for file in files_with_extension(root, &folder, "tfvars")? {
         let hcl = HclFile::read(root, &format!("{folder}/{file}"))?;
-        for (region, value) in hcl.object("regions").into_iter().flat_map(entries) {
+        for (region, value) in ["regions", "drill_regions"].into_iter().filter_map(|name| hcl.object(name)).flat_map(entries) {
             let Some(region_values) = value.as_object() else { continue };
             let blocks = ["cidr_block", "pod_cidr", "service_cidr"].into_iter();
             let blocks = blocks.filter_map(|attribute| string_entry(region_values, attribute));

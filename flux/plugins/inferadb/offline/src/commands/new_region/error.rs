@@ -34,6 +34,10 @@ pub(super) enum RegionError {
         "environment `{environment}` already has the regions {regions}, and Route 53 failover supports two. See docs/adding-regions.md."
     )]
     TooManyRegions { environment: String, regions: String },
+    #[error(
+        "`{path}` sets `regions`, so Terraform would ignore a new region in `terraform.tfvars`. Move `regions` to `terraform.tfvars`."
+    )]
+    RegionsOverridden { path: String },
     #[error("already exists: {0}")]
     Exists(String),
     #[error(

@@ -42,12 +42,6 @@ impl HclFile {
         element.span().filter(|span| self.text.get(span.clone()).is_some()).ok_or_else(|| self.missing("positions"))
     }
 
-    /// Returns the text of an element.
-    pub(super) fn text_of(&self, element: &impl Span) -> Result<&str> {
-        let span = self.span_of(element)?;
-        Ok(self.text[span].trim())
-    }
-
     /// Returns the value of an attribute if it is an object.
     pub(super) fn object(&self, attribute: &str) -> Option<&Object> {
         self.body.get_attribute(attribute)?.value.as_object()
@@ -70,14 +64,16 @@ pub(super) fn label(block: &Block) -> Option<&str> {
     block.labels.first().map(hcl_edit::structure::BlockLabel::as_str)
 }
 
+/// Returns the name of an object's entry, unless it is computed.
+pub(super) fn key_name(key: &ObjectKey) -> Option<&str> {
+    match key {
+        ObjectKey::Ident(ident) => Some(ident.as_str()),
+        ObjectKey::Expression(expression) => expression.as_str(),
+    }
+}
+
 pub(super) fn entries(object: &Object) -> impl Iterator<Item = (&str, &Expression)> {
-    object.iter().filter_map(|(key, value)| {
-        let key = match key {
-            ObjectKey::Ident(ident) => ident.as_str(),
-            ObjectKey::Expression(expression) => expression.as_str()?,
-        };
-        Some((key, value.expr()))
-    })
+    object.iter().filter_map(|(key, value)| Some((key_name(key)?, value.expr())))
 }
 
 /// Returns the value of an object's entry if it is a string.

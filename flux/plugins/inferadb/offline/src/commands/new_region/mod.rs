@@ -71,10 +71,8 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
 /// Returns an error that lists everything that already exists.
 fn check_is_new(root: &Path, name: &str, environment: &Environment, cluster_folder: &str) -> Result<()> {
     let mut existing: Vec<String> = environment.find_name(name).into_iter().collect();
-    for path in [environment.region_values_path(name), cluster_folder.to_owned()] {
-        if root.join(&path).symlink_metadata().is_ok() {
-            existing.push(format!("`{path}`"));
-        }
+    if root.join(cluster_folder).symlink_metadata().is_ok() {
+        existing.push(format!("`{cluster_folder}`"));
     }
     if existing.is_empty() { Ok(()) } else { Err(RegionError::Exists(existing.join(", ")).into()) }
 }

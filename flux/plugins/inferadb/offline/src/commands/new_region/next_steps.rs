@@ -53,24 +53,8 @@ fn steps(environment: &Environment, region: &Region, cluster_folder: &str) -> Ve
         );
     }
     add(
-        format!(
-            "Optional: if {name} is temporary, add `force_destroy = true` to its entry in {name}.tfvars. You can then delete the \
-             region later even if its buckets are not empty."
-        ),
-        Vec::new(),
-    );
-    add(
-        format!(
-            "Commit the files, and create the region. Pass `-var-file` to every later apply too, or Terraform deletes {name}."
-        ),
-        vec![format!("terraform -chdir={folder} init"), format!("terraform -chdir={folder} apply -var-file={name}.tfvars")],
-    );
-    add(
-        format!(
-            "To keep {name} permanently, copy `regions` from {name}.tfvars to terraform.tfvars, and delete {name}.tfvars. \
-             From then on, apply without `-var-file`."
-        ),
-        Vec::new(),
+        "Commit the files, and create the region.".to_owned(),
+        vec![format!("terraform -chdir={folder} init"), format!("terraform -chdir={folder} apply")],
     );
     add(
         format!(

@@ -1,36 +1,40 @@
-# Resources that all environments in an AWS account share: the bucket for Terraform states, the DNS zones and the cost allocation
-# tag.
+# What an environment needs in its AWS account before its first apply, and what outlives it.
 
 provider "aws" {
   region              = var.provider_region
   allowed_account_ids = var.allowed_account_ids
 
   default_tags {
-    tags = { project = "inferadb" }
+    tags = {
+      project                    = "inferadb"
+      "inferadb.com/environment" = var.environment
+    }
   }
 }
 
 module "state_backend" {
-  source = "../modules/state-backend"
+  source = "../../modules/state-backend"
 
   bucket = var.state_bucket
   region = var.provider_region
 }
 
 module "zone" {
-  source = "../modules/dns"
+  source = "../../modules/dns"
+  count  = var.zone == null ? 0 : 1
 
   zone           = var.zone
   incident_email = var.incident_email
 }
 
-# A separate zone, so that permissions for staging do not include production.
-module "staging_zone" {
-  source = "../modules/dns"
+resource "aws_route53_record" "delegation" {
+  for_each = var.delegations
 
-  zone           = "staging.${var.zone}"
-  parent         = { zone_id = module.zone.zone_id }
-  incident_email = var.incident_email
+  zone_id = module.zone[0].zone_id
+  name    = each.key
+  type    = "NS"
+  ttl     = 172800
+  records = each.value
 }
 
 # Budgets can filter by the tag some hours after its activation.

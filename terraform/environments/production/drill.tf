@@ -1,0 +1,26 @@
+# A drill adds its region to those in `var.regions`, and changes none of them.
+
+# Records in the state which regions a drill has created: scripts/dr-drill.sh deletes no others. Everything in a region depends on
+# this, so it is created first and deleted last.
+resource "terraform_data" "drill" {
+  for_each = var.drill_regions
+}
+
+locals {
+  # Route 53 allows one secondary record.
+  drill_is_secondary = length(var.drill_regions) == 1 && join(",", [for region in values(var.regions) : coalesce(region.failover, "NONE")]) == "PRIMARY"
+
+  region_values = merge(
+    { for name, region in var.regions : name => merge(region, { has_dns_record = true }) },
+    {
+      for name in keys(terraform_data.drill) : name => merge(var.drill_regions[name], {
+        failover        = "SECONDARY"
+        has_dns_record  = local.drill_is_secondary
+        force_destroy   = true
+        talos_patches   = "since-v1.14"
+        oidc_issuer_url = null
+        restore_from    = null
+      })
+    },
+  )
+}
