@@ -59,6 +59,13 @@ flux-diff: ## Show what changed in each cluster since main (BASE=revision, OUTPU
 mirror: ## Build the provider into a local mirror for `terraform init`
 	@scripts/mirror.sh
 
+# For the drill's workflow, which compiles nothing where it has credentials.
+drill-programs:
+	@$(XTASK) tools helm
+	cargo build --locked --package terraform-provider-inferadb --package flux-inferadb
+	@mkdir -p .build/drill
+	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
+
 dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data (STEP=clean-up after a kill)
 	@$(XTASK) tools helm
 	@exports=$$(scripts/mirror.sh) && eval "$$exports" && $(TOOLS) exec scripts/dr-drill.sh $(STEP)

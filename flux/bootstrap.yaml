@@ -21,3 +21,28 @@ kind: ConfigMap
 metadata:
   name: inferadb-fdb-config
   namespace: inferadb
+---
+# In staging, Flux Operator asks the registry for the newest builds. Offline there are none, so the default tags apply.
+apiVersion: fluxcd.controlplane.io/v1
+kind: ResourceSetInputProvider
+metadata:
+  name: engine
+  namespace: flux-system
+status:
+  exportedInputs: []
+---
+apiVersion: fluxcd.controlplane.io/v1
+kind: ResourceSetInputProvider
+metadata:
+  name: control
+  namespace: flux-system
+status:
+  exportedInputs: []
+---
+apiVersion: fluxcd.controlplane.io/v1
+kind: ResourceSetInputProvider
+metadata:
+  name: dashboard
+  namespace: flux-system
+status:
+  exportedInputs: []

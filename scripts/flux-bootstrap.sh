@@ -16,7 +16,7 @@ CLUSTER is a directory in flux/clusters. To get a kubeconfig for the cluster, ru
 environment variables:
   SOPS_AGE_KEY_FILE           private age key that decrypts the cluster's secrets (`age-keygen` creates one). Needed only if flux/ has
                               encrypted files.
-  GIT_USERNAME, GIT_PASSWORD  token that can read the Git repository and, in staging, write to it for image updates
+  GIT_USERNAME, GIT_PASSWORD  token that can read the Git repository. It must not be able to push
 TEXT
 }
 

@@ -22,6 +22,12 @@ securityContext:
 bpf:
   hostLegacyRouting: true
 
+# Traffic between pods on different nodes (ADR 0051). Cilium derives the MTU.
+encryption:
+  enabled: true
+  type: wireguard
+rollOutCiliumPods: true # or running agents would keep their old settings
+
 # Hubble needs certificates, and the chart would generate new ones each time.
 hubble:
   enabled: false

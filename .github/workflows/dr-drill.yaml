@@ -8,23 +8,53 @@ permissions:
   contents: read
 concurrency: dr-drill
 jobs:
+  # Build scripts run here, without credentials. It uses no cache, which other runs could have changed.
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false
+      - run: make drill-programs
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: programs
+          path: .build/drill
+          include-hidden-files: true
+          retention-days: 1
+
   drill:
+    needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     environment: drill
     permissions:
       contents: read
-      id-token: write # to log in to AWS
+      id-token: write # to log in to staging's AWS account. Every step of the job can use it
+    env:
+      TF_CLI_CONFIG_FILE: ${{ github.workspace }}/.build/mirror/cli.tfrc
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: ./.github/actions/setup
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: programs
+          path: .build/drill
+      - run: chmod +x .build/drill/* && realpath .build/drill >>"$GITHUB_PATH"
       - uses: hashicorp/setup-terraform@dfe3c3f87815947d99a8997f908cb6525fc44e9e # v4.0.1
         with:
           terraform_version: 1.11.4
           terraform_wrapper: false
-      - run: make mirror && cargo xtask tools helm # before the build can read any credentials
+      - run: scripts/mirror.sh
+        env:
+          INFERADB_PROVIDER: .build/drill/terraform-provider-inferadb
       - name: Add the checksum of this build to the lock file
         run: terraform get && terraform providers lock -fs-mirror=../../../.build/mirror inferadb/inferadb
         working-directory: terraform/environments/staging
@@ -35,16 +65,16 @@ jobs:
         with:
           oauth-client-id: ${{ vars.TAILSCALE_CLIENT_ID }}
           oauth-secret: ${{ secrets.TAILSCALE_CLIENT_SECRET }}
-          tags: tag:ci
+          tags: tag:ci-staging
       - id: aws
         uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
         with:
           role-to-assume: ${{ vars.AWS_ROLE_ARN }}
           role-duration-seconds: 14400
           aws-region: us-east-1
-      - run: make dr-drill
+      - run: scripts/dr-drill.sh
         timeout-minutes: 150 # leaves time to clean up
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
       - if: (failure() || cancelled()) && steps.aws.outcome == 'success'
-        run: make dr-drill STEP=clean-up
+        run: scripts/dr-drill.sh clean-up

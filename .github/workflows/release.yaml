@@ -31,8 +31,27 @@ jobs:
           path: .build/programs
           include-hidden-files: true
 
+  # Build scripts and Trivy run here, without the signing key.
+  packaging:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: aquasecurity/setup-trivy@81e514348e19b6112ce2a7e3ecbafe19c1e1f567 # v0.3.1
+        with:
+          version: v0.72.0
+      - run: make sbom
+      - run: cargo build --locked --package xtask && mkdir .build/packaging && cp target/debug/xtask .build/sbom.cdx.json .build/packaging
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: packaging
+          path: .build/packaging
+          include-hidden-files: true
+
   publish:
-    needs: build
+    needs: [build, packaging]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     environment: release
@@ -47,20 +66,21 @@ jobs:
           pattern: programs-*
           merge-multiple: true
           path: .build/programs
-      - uses: aquasecurity/setup-trivy@81e514348e19b6112ce2a7e3ecbafe19c1e1f567 # v0.3.1
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
-          version: v0.72.0
-      - run: make sbom
+          name: packaging
+          path: .build/packaging
+      - run: chmod +x .build/packaging/xtask && cp .build/packaging/sbom.cdx.json .build
       - run: scripts/github.sh previous-catalog .build/previous.yaml
         env:
           GH_TOKEN: ${{ github.token }}
       - run: gpg --batch --import <<<"$GPG_PRIVATE_KEY"
         env:
           GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
-      - run: cargo xtask release package --tag "$TAG" --key "$GPG_FINGERPRINT" ${PREVIOUS:+--previous "$PREVIOUS"}
+      - run: .build/packaging/xtask release package --tag "$TAG" --key "$GPG_FINGERPRINT" ${PREVIOUS:+--previous "$PREVIOUS"}
         env:
           GPG_FINGERPRINT: ${{ vars.GPG_FINGERPRINT }}
           PREVIOUS: ${{ hashFiles('.build/previous.yaml') && '.build/previous.yaml' || '' }}
-      - run: cargo xtask release publish --tag "$TAG"
+      - run: .build/packaging/xtask release publish --tag "$TAG"
         env:
           GH_TOKEN: ${{ secrets.RELEASE_TOKEN }}

@@ -31,9 +31,6 @@ jobs:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    permissions:
-      contents: read
-      pull-requests: write
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -44,8 +41,24 @@ jobs:
       - run: make flux-diff BASE=HEAD^1 OUTPUT=markdown | tee "$RUNNER_TEMP/diff.md" >>"$GITHUB_STEP_SUMMARY"
         shell: bash # with pipefail
         continue-on-error: true # after a chart upgrade, only one version can be rendered. The pull request comment lists what is not compared
-      - if: github.event.pull_request.head.repo.full_name == github.repository # the token of a fork cannot write
-        run: scripts/github.sh comment "$NUMBER" "$RUNNER_TEMP/diff.md"
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: diff
+          path: ${{ runner.temp }}/diff.md
+
+  # It runs nothing of the pull request.
+  comment:
+    needs: diff
+    if: github.event.pull_request.head.repo.full_name == github.repository # the token of a fork cannot write
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      pull-requests: write
+    steps:
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          name: diff
+      - run: gh pr comment "$NUMBER" --repo "$GITHUB_REPOSITORY" --body-file diff.md --edit-last --create-if-none
         env:
           GH_TOKEN: ${{ github.token }}
           NUMBER: ${{ github.event.number }}

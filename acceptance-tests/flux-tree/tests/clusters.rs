@@ -121,6 +121,23 @@ fn kustomizations_use_the_paths_and_source_of_their_cluster() {
 }
 
 /// Otherwise Cilium would restart when Flux adopts the release.
+/// A node without WireGuard cannot reach the pods of the others, so it must be on from the first boot.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn traffic_between_pods_is_encrypted() {
+    let manifest = read("talos/patches/common/cilium.yaml");
+    for setting in [r#"enable-wireguard: "true""#, r#"routing-mode: "tunnel""#] {
+        assert!(manifest.contains(setting), "{setting}");
+    }
+    for built in built_objects().iter().filter(|built| built.kind() == "HelmRelease" && built.name() == "cilium") {
+        let values = &built.object["spec"]["values"];
+        assert_eq!(values["encryption"], serde_json::json!({ "enabled": true, "type": "wireguard" }), "{}", built.cluster);
+        assert!(values["MTU"].is_null(), "Cilium subtracts the overhead from the interface's MTU");
+    }
+    let has_firewall = files("talos/patches").values().any(|patch| patch.contains("NetworkDefaultActionConfig"));
+    assert!(!has_firewall, "allow UDP port 51871 between nodes in Talos' firewall, and check that here");
+}
+
 #[test]
 fn flux_manages_cilium_with_the_values_from_bootstrap() {
     let release = yaml("flux/infrastructure/base/controllers/cilium/helmrelease.yaml");

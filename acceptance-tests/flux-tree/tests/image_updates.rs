@@ -1,86 +1,51 @@
-//! Which tags reach which environment, and which cluster pushes them.
-
-use std::collections::BTreeSet;
+//! Which tags reach which environment.
 
 use regex::Regex;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
+use test_support::oracle;
 
-use crate::apps::{SERVICES, find, of_kind, selects};
+use crate::apps::{SERVICES, find, of_kind};
 use crate::tree::{built_objects, files};
 
-/// Returns the tag that an `ImagePolicy` prefers. Both of its orders compare numbers from left to right.
-fn latest<'a>(policy: &Json, tags: &[&'a str]) -> Option<&'a str> {
-    let (filter, order) = (&policy["spec"]["filterTags"], &policy["spec"]["policy"]);
-    assert!(order["numerical"]["order"] == "asc" || order["semver"].is_object(), "{order}");
-    let pattern = Regex::new(filter["pattern"].as_str().unwrap()).unwrap();
-    let numbers = |tag: &&str| -> Vec<u64> {
-        pattern.replace(tag, filter["extract"].as_str().unwrap()).split('.').map(|number| number.parse().unwrap()).collect()
-    };
-    tags.iter().copied().filter(|tag| pattern.is_match(tag)).max_by_key(numbers)
+/// Returns the tag that a provider exports (`Filters.Tags` in Flux Operator's internal/filtering).
+fn newest<'a>(provider: &Json, tags: &[&'a str]) -> Option<&'a str> {
+    let filter = &provider["spec"]["filter"];
+    assert!(filter["limit"] == 1 && filter["semver"].is_null(), "{filter}");
+    let pattern = Regex::new(filter["includeTag"].as_str().unwrap()).unwrap();
+    tags.iter().copied().filter(|tag| pattern.is_match(tag)).max()
 }
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn policies_select_the_newest_build_and_the_highest_release() {
+fn staging_selects_the_newest_build() {
     let objects = built_objects();
-    let tags = [
-        "main-0000000-1798761600",
-        "main-fffffff-1798761599",
-        "main-9999999",
-        "fix-main-abcdef0-1898761600",
-        "v1.10.0",
-        "v1.9.0",
-        "v2.0.0-rc.1",
-        "v1.11.0-abc1234",
-        "latest",
-    ];
+    let tags =
+        ["main-1798761600-0000000", "main-1798761599-fffffff", "main-9999999", "main-999-abcdef0", "pr-1898761600-abcdef0", "v2.0.0"];
     for service in SERVICES {
-        for (channel, expected) in [("main", "main-0000000-1798761600"), ("release", "v1.10.0")] {
-            let policy = find(objects, "staging-nyc1", "ImagePolicy", &format!("{service}-{channel}"));
-            assert_eq!(latest(policy, &tags), Some(expected), "{service}");
-            let repository = policy["spec"]["imageRepositoryRef"]["name"].as_str().unwrap();
-            let image = &find(objects, "staging-nyc1", "ImageRepository", repository)["spec"]["image"];
-            assert_eq!(*image, format!("ghcr.io/inferadb/{service}"));
-        }
+        let provider = find(objects, "staging-nyc1", "ResourceSetInputProvider", service);
+        assert_eq!(newest(provider, &tags), Some(tags[0]), "{service}");
+        let pod = &find(objects, "staging-nyc1", "Deployment", &format!("inferadb-{service}"))["spec"]["template"]["spec"];
+        let (repository, default) = pod["containers"][0]["image"].as_str().unwrap().rsplit_once(':').unwrap();
+        assert_eq!(provider["spec"]["url"], format!("oci://{repository}"));
+        assert_eq!(newest(provider, &[default]), Some(default));
     }
 }
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn each_environment_has_its_own_tags() {
+fn the_selected_tags_become_the_variables_of_staging() {
     let objects = built_objects();
-    let files = files("flux/apps");
-    for (environment, channel) in [("dev", "release"), ("staging", "main"), ("production", "release")] {
-        for service in SERVICES {
-            let policy = format!("{service}-{channel}");
-            let entry = format!(
-                r#"name: ghcr.io/inferadb/{service}\n +newTag: (\S+) # \{{"\$imagepolicy": "flux-system:{policy}:tag"\}}"#
-            );
-            let found = Regex::new(&entry).unwrap().captures(&files[&format!("{environment}/kustomization.yaml")]);
-            let tag = &found.unwrap_or_else(|| panic!("{environment}: {policy} updates no tag"))[1];
-            assert_eq!(latest(find(objects, "staging-nyc1", "ImagePolicy", &policy), &[tag]), Some(tag), "{environment}");
-        }
+    let template = &find(objects, "staging-nyc1", "ResourceSet", "image-tags")["spec"]["resourcesTemplate"];
+    let sources = &find(objects, "staging-nyc1", "Kustomization", "apps")["spec"]["postBuild"]["substituteFrom"];
+    let requests = SERVICES.map(|service| json!({ "id": service, "template": template, "inputs": { service: { "tag": "new" } } }));
+    for (service, response) in SERVICES.iter().zip(oracle::ask("flux-oracle", &requests)) {
+        let config_map: Json = serde_saphyr::from_str(response["text"].as_str().unwrap_or_else(|| panic!("{response}"))).unwrap();
+        let variable = format!("{}_TAG", service.to_uppercase());
+        assert_eq!(config_map["data"], json!({ &variable: "new" }), "a service without a build must keep its default");
+        assert!(sources.as_array().unwrap().iter().any(|source| source["name"] == config_map["metadata"]["name"]));
+        let users: Vec<String> =
+            files("flux/apps").into_iter().filter(|(_, text)| text.contains(&format!("${{{variable}"))).map(|(file, _)| file).collect();
+        assert_eq!(users, ["staging/kustomization.yaml"]);
     }
-    let markers: usize = files.values().map(|text| text.matches("$imagepolicy").count()).sum();
-    assert_eq!(markers, 3 * SERVICES.len(), "a tag outside an environment's overlay would change several environments");
-}
-
-#[test]
-#[ignore = "needs flux-oracle"]
-fn one_cluster_pushes_and_only_staging_skips_the_pull_request() {
-    let objects = built_objects();
-    let mut pushes = BTreeSet::new();
-    for automation in objects.iter().filter(|built| built.kind() == "ImageUpdateAutomation") {
-        let spec = &automation.object["spec"];
-        for policy in of_kind(objects, &automation.cluster, "ImagePolicy") {
-            if selects(&spec["policySelector"], &policy["metadata"]["labels"]) {
-                let channel = policy["metadata"]["name"].as_str().unwrap().rsplit('-').next().unwrap();
-                let (branch, path) = (spec["git"]["push"]["branch"].as_str().unwrap(), spec["update"]["path"].as_str().unwrap());
-                pushes.insert((automation.cluster.as_str(), channel, branch, path));
-            }
-        }
-    }
-    let expected =
-        [("staging-nyc1", "main", "main", "./flux/apps/staging"), ("staging-nyc1", "release", "image-updates", "./flux/apps")];
-    assert_eq!(pushes, BTreeSet::from(expected));
+    assert_eq!(of_kind(objects, "prod-nyc1", "ResourceSetInputProvider").len(), 0);
 }

@@ -18,6 +18,7 @@ mod dr_drill;
 mod foundation;
 mod gateway;
 mod image_updates;
+mod isolation;
 mod objects;
 mod oracle;
 mod quotas;

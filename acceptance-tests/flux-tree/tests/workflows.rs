@@ -6,8 +6,8 @@ use serde_json::Value as Json;
 use crate::tree::{files, read, yaml};
 
 /// Commands that prepare a runner.
-const PREPARATIONS: [&str; 6] =
-    ["sudo apt-get ", "sudo chown ", "cargo install ", "terraform get ", "gpg --batch --import ", "printenv "];
+const PREPARATIONS: [&str; 8] =
+    ["sudo apt-get ", "sudo chown ", "cargo install ", "cargo build ", "chmod +x ", "terraform get ", "gpg --batch --import ", "printenv "];
 
 /// Returns each step of all workflows and actions, with its file.
 fn steps() -> Vec<(String, Json)> {
@@ -20,6 +20,66 @@ fn steps() -> Vec<(String, Json)> {
     }
     assert!(!all.is_empty());
     all
+}
+
+/// Returns each job as its file, its workflow and itself.
+fn jobs() -> Vec<(String, Json, Json)> {
+    let mut all = Vec::new();
+    for name in files(".github/workflows").into_keys() {
+        let workflow = yaml(&format!(".github/workflows/{name}"));
+        all.extend(workflow["jobs"].as_object().unwrap().values().map(|job| (name.clone(), workflow.clone(), job.clone())));
+    }
+    all
+}
+
+/// Whether a job can log in somewhere: with a secret or an OIDC token.
+fn has_credentials(job: &Json) -> bool {
+    job.to_string().contains("secrets.") || !job["environment"].is_null() || job["permissions"]["id-token"] == "write"
+}
+
+fn restores_a_cache(step: &Json) -> bool {
+    let action = step["uses"].as_str().unwrap_or_default();
+    action.starts_with("./") || action.contains("cache") || (action.contains("setup-go") && step["with"]["cache"] != false)
+}
+
+/// Permissions and secrets reach every step of a job, and so the build scripts of all dependencies.
+#[test]
+fn privileged_jobs_compile_nothing_and_restore_no_cache() {
+    let compiles = Regex::new(r"(^|[ &|(])(cargo|make|go|pip|npm|\.ci/run)( |$)").unwrap();
+    let mut privileged = 0;
+    for (file, workflow, job) in jobs() {
+        let defaults = workflow["permissions"].as_object().unwrap_or_else(|| panic!("{file} must list its permissions"));
+        assert!(defaults.values().all(|level| level == "read"), "{file}: only jobs may have more");
+        if !has_credentials(&job) && !job["permissions"].to_string().contains("write") {
+            continue;
+        }
+        privileged += 1;
+        for step in job["steps"].as_array().unwrap() {
+            let command = step["run"].as_str().unwrap_or_default();
+            let builds_the_provider = command.contains("mirror.sh") && step["env"]["INFERADB_PROVIDER"].is_null();
+            assert!(!compiles.is_match(command) && !builds_the_provider && !restores_a_cache(step), "{file}: {step}");
+            assert!(step["with"]["run-id"].is_null(), "{file}: artifacts must come from the same run");
+        }
+    }
+    assert!(privileged >= 4);
+}
+
+/// Every branch can read the secrets of the repository, and every job on `main` can write its caches.
+#[test]
+fn credentials_reach_only_reviewed_code() {
+    for (file, workflow, job) in jobs().into_iter().filter(|(_, _, job)| has_credentials(job)) {
+        let events = workflow["on"].as_object().unwrap();
+        if events.contains_key("workflow_call") {
+            continue; // it runs with the credentials of its caller
+        }
+        assert!(job["environment"].is_string(), "{file}: only an environment can limit the branches");
+        for (event, filter) in events {
+            let only_tags = event == "push" && filter["branches"].is_null() && filter["tags"].is_array();
+            assert!(only_tags || ["schedule", "workflow_dispatch"].contains(&event.as_str()), "{file}: {event}");
+        }
+        let steps = workflow["jobs"].as_object().unwrap().values().flat_map(|job| job["steps"].as_array().unwrap());
+        assert_eq!(steps.filter(|step| restores_a_cache(step)).count(), 0, "{file}: its programs must not come from a cache");
+    }
 }
 
 #[test]
@@ -40,7 +100,7 @@ fn steps_run_existing_make_targets_and_scripts() {
         let command = command.trim_start_matches(r#"sudo --preserve-env env "PATH=$PATH" "#);
         match command.split(' ').collect::<Vec<_>>().as_slice() {
             ["make", target, ..] => assert!(makefile.contains(&format!("\n{target}:")), "{file}: {command}"),
-            ["cargo", "xtask", ..] => {}
+            ["cargo", "xtask", ..] | [".build/packaging/xtask" | "gh", ..] => {}
             _ if PREPARATIONS.iter().any(|start| command.starts_with(start)) => {}
             [script, ..] => assert!(read(script).starts_with("#!"), "{file}: {command}"),
             [] => panic!("{file}: empty step"),

@@ -7,11 +7,11 @@ resources:
   - secrets.yaml
 images:
   - name: ghcr.io/inferadb/engine
-    newTag: v1.2.3 # {"$imagepolicy": "flux-system:engine-release:tag"}
+    newTag: v1.2.3
   - name: ghcr.io/inferadb/control
-    newTag: v1.2.3 # {"$imagepolicy": "flux-system:control-release:tag"}
+    newTag: v1.2.3
   - name: ghcr.io/inferadb/dashboard
-    newTag: v1.2.3 # {"$imagepolicy": "flux-system:dashboard-release:tag"}
+    newTag: v1.2.3
 patches:
   - target:
       kind: Deployment

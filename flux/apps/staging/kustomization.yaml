@@ -3,10 +3,11 @@ kind: Kustomization
 resources:
   - ../aws
   - image-updates
+# The defaults apply until image-updates has found a build.
 images:
   - name: ghcr.io/inferadb/engine
-    newTag: main-a31e3c3-1768110286 # {"$imagepolicy": "flux-system:engine-main:tag"}
+    newTag: ${ENGINE_TAG:=main-1768110286-a31e3c3}
   - name: ghcr.io/inferadb/control
-    newTag: main-1f3c7a2-1768713631 # {"$imagepolicy": "flux-system:control-main:tag"}
+    newTag: ${CONTROL_TAG:=main-1768713631-1f3c7a2}
   - name: ghcr.io/inferadb/dashboard
-    newTag: main-42ef251-1768950422 # {"$imagepolicy": "flux-system:dashboard-main:tag"}
+    newTag: ${DASHBOARD_TAG:=main-1768950422-42ef251}

@@ -29,9 +29,12 @@ spec:
         status.phase == 'Failed' && status.?lastAppliedSpec.orValue('new') == status.?lastPromotedSpec.orValue('none')
       failed: >-
         status.phase == 'Failed' && status.?lastAppliedSpec.orValue('new') != status.?lastPromotedSpec.orValue('none')
-    # A policy is not ready until an image has a matching tag. Staging must be ready before the first release.
-    - apiVersion: image.toolkit.fluxcd.io/v1
-      kind: ImagePolicy
+    # If staging cannot list the tags of a registry, it keeps the images that it has.
+    - apiVersion: fluxcd.controlplane.io/v1
+      kind: ResourceSetInputProvider
+      current: "true"
+    - apiVersion: fluxcd.controlplane.io/v1
+      kind: ResourceSet
       current: "true"
   decryption:
     provider: sops
@@ -41,3 +44,7 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
+      # The newest builds, only in staging: flux/apps/staging/image-updates
+      - kind: ConfigMap
+        name: image-tags
+        optional: true

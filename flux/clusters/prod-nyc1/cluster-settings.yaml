@@ -15,7 +15,7 @@ data:
   ACTIVE_REGION_DNS: "10.210.0.10"
   ENVIRONMENT: "production"
   REGION: "nyc1"
-  ACCOUNT_ID: "123456789012"
+  ACCOUNT_ID: "210987654321"
   PROVIDER_REGION: "us-east-1"
   POD_CIDR: "10.110.0.0/16"
   DNS_ZONE: "inferadb.com"

@@ -15,7 +15,7 @@ data:
   ACTIVE_REGION_DNS: "10.210.0.10"
   ENVIRONMENT: "production"
   REGION: "sfo1"
-  ACCOUNT_ID: "123456789012"
+  ACCOUNT_ID: "210987654321"
   PROVIDER_REGION: "us-west-2"
   POD_CIDR: "10.120.0.0/16"
   DNS_ZONE: "inferadb.com"

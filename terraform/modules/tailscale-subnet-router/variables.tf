@@ -61,13 +61,12 @@ variable "auth_key_parameter" {
 }
 
 variable "advertised_tags" {
-  description = "Tailscale tags of the routers, for access rules."
+  description = "Tailscale tags of the routers. Give each environment its own, because a tag decides which routes are approved."
   type        = list(string)
-  default     = ["tag:subnet-router"]
 
   validation {
     condition     = alltrue([for tag in var.advertised_tags : can(regex("^tag:[a-z][a-z0-9-]*$", tag))])
-    error_message = "`advertised_tags` must have the form `tag:subnet-router`."
+    error_message = "`advertised_tags` must have the form `tag:subnet-router-staging`."
   }
 }
 

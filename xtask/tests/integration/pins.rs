@@ -20,10 +20,11 @@ pub(crate) fn pins() -> Vec<Pin> {
     let mut pins = Vec::new();
     for file in files().into_iter().filter(is_manifest) {
         let text = read(&file);
-        // Flux ignores the version of a chart from Git, and its image automation owns the tags of InferaDB.
+        // Flux ignores the version of a chart from Git, and the tags of InferaDB are not in versions.yaml.
         let has_chart_from_git = text.contains("kind: HelmRelease") && text.contains("kind: GitRepository");
         for (line, text) in (1..).zip(text.lines()) {
-            if text.contains("$imagepolicy") || (has_chart_from_git && text.trim_start().starts_with("version:")) {
+            let is_inferadb = file.starts_with("flux/apps/") && text.trim_start().starts_with("newTag:");
+            if is_inferadb || (has_chart_from_git && text.trim_start().starts_with("version:")) {
                 continue;
             }
             let found = version.captures_iter(text.split('#').next().unwrap());

@@ -1,26 +1,42 @@
-apiVersion: image.toolkit.fluxcd.io/v1
-kind: ImageRepository
+# Finds the newest build of each main branch. The operator sorts tags alphabetically, so the time comes first.
+apiVersion: fluxcd.controlplane.io/v1
+kind: ResourceSetInputProvider
 metadata:
   name: engine
   namespace: flux-system
+  annotations:
+    fluxcd.controlplane.io/reconcileEvery: 5m
 spec:
-  image: ghcr.io/inferadb/engine
-  interval: 5m
+  type: OCIArtifactTag
+  url: oci://ghcr.io/inferadb/engine
+  filter:
+    includeTag: ^main-[0-9]{10}-[0-9a-f]{7,40}$
+    limit: 1
 ---
-apiVersion: image.toolkit.fluxcd.io/v1
-kind: ImageRepository
+apiVersion: fluxcd.controlplane.io/v1
+kind: ResourceSetInputProvider
 metadata:
   name: control
   namespace: flux-system
+  annotations:
+    fluxcd.controlplane.io/reconcileEvery: 5m
 spec:
-  image: ghcr.io/inferadb/control
-  interval: 5m
+  type: OCIArtifactTag
+  url: oci://ghcr.io/inferadb/control
+  filter:
+    includeTag: ^main-[0-9]{10}-[0-9a-f]{7,40}$
+    limit: 1
 ---
-apiVersion: image.toolkit.fluxcd.io/v1
-kind: ImageRepository
+apiVersion: fluxcd.controlplane.io/v1
+kind: ResourceSetInputProvider
 metadata:
   name: dashboard
   namespace: flux-system
+  annotations:
+    fluxcd.controlplane.io/reconcileEvery: 5m
 spec:
-  image: ghcr.io/inferadb/dashboard
-  interval: 5m
+  type: OCIArtifactTag
+  url: oci://ghcr.io/inferadb/dashboard
+  filter:
+    includeTag: ^main-[0-9]{10}-[0-9a-f]{7,40}$
+    limit: 1

@@ -8,6 +8,7 @@ variables {
   name               = "test-nyc1"
   routes             = ["10.10.0.0/16", "10.244.0.0/16"]
   auth_key_parameter = "/inferadb/test/tailscale"
+  advertised_tags    = ["tag:subnet-router-production"]
 }
 
 run "network" {

@@ -10,6 +10,7 @@ variables {
   subnet_ids         = { us-east-1a = "subnet-0123456789abcdef0" }
   routes             = ["10.10.0.0/16"]
   auth_key_parameter = "/inferadb/test/tailscale"
+  advertised_tags    = ["tag:subnet-router-production"]
 }
 
 run "refuses_auth_key_as_name" {

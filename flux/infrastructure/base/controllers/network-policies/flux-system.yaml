@@ -31,7 +31,7 @@ specs:
       matchExpressions:
         - key: app
           operator: In
-          values: [source-controller, notification-controller, image-reflector-controller, image-automation-controller]
+          values: [source-controller, notification-controller]
     egress:
       - toEntities: [world]
         toPorts:

@@ -22,6 +22,7 @@ module "routers" {
   subnet_ids         = var.subnet_ids
   routes             = ["10.10.0.0/16"]
   auth_key_parameter = "/inferadb/production/tailscale"
+  advertised_tags    = ["tag:subnet-router-production"]
 }
 
 output "instance_ids" {

@@ -1,6 +1,6 @@
 //! Runs the commands of `docs/guides/release.md` in a clone of this repository's tree, and compares the output that it shows.
 //!
-//! git and the plugin are real. Stand-ins replace Flux' image automation and GitHub. For kubectl, the named object must be in the
+//! git and the plugin are real. Stand-ins replace Renovate and GitHub. For kubectl, the named object must be in the
 //! tree.
 
 use std::fs;
@@ -10,10 +10,7 @@ use std::process::Command;
 use serde_json::Value;
 use test_support::repository;
 
-use crate::repo::{Repo, kustomization, object};
-
-/// The tags that the guide starts from. Those in the tree change with every release.
-const FIRST_TAGS: [(&str, &str); 2] = [("engine-main", "main-a31e3c3-1768110286"), ("engine-release", "v1.2.3")];
+use crate::repo::Repo;
 
 /// Returns each command of the guide with the lines below it.
 fn commands(guide: &str) -> Vec<(&str, Vec<&str>)> {
@@ -69,30 +66,28 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
-/// Sets the tag in each line below a folder that has the marker of an `ImagePolicy`.
-fn set_tag(folder: &Path, policy: &str, tag: &str) {
-    let marker = format!(r#" # {{"$imagepolicy": "flux-system:{policy}:tag"}}"#);
-    for file in files(folder) {
-        let text = fs::read_to_string(&file).unwrap();
-        if let Some(line) = text.lines().find(|line| line.ends_with(&marker)) {
-            let (field, _) = line.split_once(": ").unwrap();
-            fs::write(&file, text.replace(line, &format!("{field}: {tag}{marker}"))).unwrap();
-        }
+/// Returns Renovate's rule for releases of InferaDB.
+fn release_rule() -> Value {
+    let renovate: Value = serde_json::from_slice(&fs::read(repository().join(".github/renovate.json")).unwrap()).unwrap();
+    renovate["packageRules"].as_array().unwrap().iter().find(|rule| rule["groupName"] == "InferaDB").unwrap().clone()
+}
+
+/// Sets the engine's tag in the files that Renovate updates.
+fn set_release(origin: &Repo, tag: &str) {
+    for file in release_rule()["matchFileNames"].as_array().unwrap() {
+        let text = fs::read_to_string(origin.path().join(file.as_str().unwrap())).unwrap();
+        let entry = text.find("name: ghcr.io/inferadb/engine").unwrap();
+        let start = entry + text[entry..].find("newTag: ").unwrap();
+        let end = start + text[start..].find('\n').unwrap();
+        origin.write(file.as_str().unwrap(), &format!("{}newTag: {tag}{}", &text[..start], &text[end..]));
     }
 }
 
-/// Does what the `ImageUpdateAutomation` that selects a policy does with a new tag.
-fn automate(origin: &Repo, apps: &Value, policy: &str, tag: &str) {
-    let labels = &object(apps, "ImagePolicy", policy)["metadata"]["labels"];
-    let selects = |object: &&Value| {
-        let selector = object["spec"]["policySelector"]["matchLabels"].as_object();
-        selector.is_some_and(|selector| selector.iter().all(|(key, value)| labels[key] == *value))
-    };
-    let spec = &apps["objects"].as_array().unwrap().iter().find(selects).unwrap()["spec"];
-    origin.git(&["switch", "-q", "-C", spec["git"]["push"]["branch"].as_str().unwrap()]);
-    set_tag(&origin.path().join(spec["update"]["path"].as_str().unwrap()), policy, tag);
-    let title = spec["git"]["commit"]["messageTemplate"].as_str().unwrap().lines().next().unwrap();
-    origin.git(&["commit", "-q", "-a", "-m", title]);
+/// Pushes the branch of Renovate's pull request.
+fn propose_release(origin: &Repo, tag: &str) {
+    origin.git(&["switch", "-q", "-c", &format!("renovate/{}", release_rule()["groupSlug"].as_str().unwrap())]);
+    set_release(origin, tag);
+    origin.commit();
     origin.git(&["switch", "-q", "main"]);
 }
 
@@ -125,12 +120,11 @@ fn the_commands_print_what_the_guide_shows() {
     for file in files(&repository().join("flux")) {
         origin.write(file.strip_prefix(repository()).unwrap().to_str().unwrap(), &fs::read_to_string(&file).unwrap());
     }
-    for (policy, tag) in FIRST_TAGS {
-        set_tag(origin.path(), policy, tag);
-    }
+    set_release(&origin, "v1.2.3"); // the tags in the tree change with every release
     origin.commit();
     let clone = Repo::new(&[]);
     git(&clone, &["clone", "-q", origin.path().to_str().unwrap(), "."]);
+    propose_release(&origin, "v1.3.0");
     let staging = clone.build(&["staging-nyc1", "--releases", "never"]);
 
     let guide = fs::read_to_string(repository().join("docs/guides/release.md")).unwrap();
@@ -147,8 +141,8 @@ fn the_commands_print_what_the_guide_shows() {
             }
             Step::Read { namespace, object } => {
                 assert!(contains(&staging, namespace, object), "{command}: the tree has no such object");
-                if let Some(policy) = object.strip_prefix("imagepolicy/") {
-                    automate(&origin, kustomization(&staging, "staging-nyc1", "apps"), policy, shown[0]);
+                // Only a cluster knows the status.
+                if command.contains("jsonpath") {
                     continue;
                 }
                 String::new()
