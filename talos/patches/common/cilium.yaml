@@ -88,6 +88,8 @@ cluster:
           enable-tcx: "true"
           datapath-mode: "veth"
           enable-masquerade-to-route-source: "false"
+          enable-wireguard: "true"
+          wireguard-persistent-keepalive: "0s"
           enable-xt-socket-fallback: "true"
           install-no-conntrack-iptables-rules: "false"
           iptables-random-fully: "false"
@@ -778,6 +780,7 @@ cluster:
           template:
             metadata:
               annotations:
+                cilium.io/cilium-configmap-checksum: "c604d9aff6a0dd5a8ff2a7c333275d00c1f40ab1a7482ad42b5efceaa4119b29"
                 kubectl.kubernetes.io/default-container: cilium-agent
               labels:
                 k8s-app: cilium
