@@ -19,8 +19,14 @@ fn newest<'a>(provider: &Json, tags: &[&'a str]) -> Option<&'a str> {
 #[ignore = "needs flux-oracle"]
 fn staging_selects_the_newest_build() {
     let objects = built_objects();
-    let tags =
-        ["main-1798761600-0000000", "main-1798761599-fffffff", "main-9999999", "main-999-abcdef0", "pr-1898761600-abcdef0", "v2.0.0"];
+    let tags = [
+        "main-1798761600-0000000",
+        "main-1798761599-fffffff",
+        "main-9999999",
+        "main-999-abcdef0",
+        "pr-1898761600-abcdef0",
+        "v2.0.0",
+    ];
     for service in SERVICES {
         let provider = find(objects, "staging-nyc1", "ResourceSetInputProvider", service);
         assert_eq!(newest(provider, &tags), Some(tags[0]), "{service}");
@@ -37,14 +43,18 @@ fn the_selected_tags_become_the_variables_of_staging() {
     let objects = built_objects();
     let template = &find(objects, "staging-nyc1", "ResourceSet", "image-tags")["spec"]["resourcesTemplate"];
     let sources = &find(objects, "staging-nyc1", "Kustomization", "apps")["spec"]["postBuild"]["substituteFrom"];
-    let requests = SERVICES.map(|service| json!({ "id": service, "template": template, "inputs": { service: { "tag": "new" } } }));
+    let requests =
+        SERVICES.map(|service| json!({ "id": service, "template": template, "inputs": { service: { "tag": "new" } } }));
     for (service, response) in SERVICES.iter().zip(oracle::ask("flux-oracle", &requests)) {
         let config_map: Json = serde_saphyr::from_str(response["text"].as_str().unwrap_or_else(|| panic!("{response}"))).unwrap();
         let variable = format!("{}_TAG", service.to_uppercase());
         assert_eq!(config_map["data"], json!({ &variable: "new" }), "a service without a build must keep its default");
         assert!(sources.as_array().unwrap().iter().any(|source| source["name"] == config_map["metadata"]["name"]));
-        let users: Vec<String> =
-            files("flux/apps").into_iter().filter(|(_, text)| text.contains(&format!("${{{variable}"))).map(|(file, _)| file).collect();
+        let users: Vec<String> = files("flux/apps")
+            .into_iter()
+            .filter(|(_, text)| text.contains(&format!("${{{variable}")))
+            .map(|(file, _)| file)
+            .collect();
         assert_eq!(users, ["staging/kustomization.yaml"]);
     }
     assert_eq!(of_kind(objects, "prod-nyc1", "ResourceSetInputProvider").len(), 0);

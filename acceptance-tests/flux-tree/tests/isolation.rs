@@ -40,7 +40,9 @@ fn used_tags(environment: &str) -> BTreeSet<String> {
     let mut text = read(&format!("terraform/environments/{environment}/aws.tf")).replace("${local.environment}", environment);
     assert!(text.contains("advertised_tags"), "the subnet routers need tags");
     let manifests = ["flux/infrastructure", "flux/database"].into_iter().flat_map(files);
-    text.extend(manifests.filter(|(file, _)| file.contains(".yaml")).map(|(_, text)| text.replace("${ENVIRONMENT}", environment)));
+    text.extend(
+        manifests.filter(|(file, _)| file.contains(".yaml")).map(|(_, text)| text.replace("${ENVIRONMENT}", environment)),
+    );
     if environment == "staging" {
         text.extend(files(".github/workflows").into_values());
     }

@@ -26,9 +26,11 @@ async fn fail_and_recover(tree: &Tree) {
 /// Without their key, no states could be read.
 async fn assert_protected(tree: &Tree) {
     tree.destroy(ACCOUNT, &[]).await.fails().says(&["prevent_destroy", "cannot be destroyed"]);
-    for kept in
-        ["module.state_backend.aws_kms_key.this", "module.state_backend.aws_s3_bucket.this", "module.zone[0].aws_route53_zone.this"]
-    {
+    for kept in [
+        "module.state_backend.aws_kms_key.this",
+        "module.state_backend.aws_s3_bucket.this",
+        "module.zone[0].aws_route53_zone.this",
+    ] {
         tree.destroy(ACCOUNT, &[&format!("-target={kept}")]).await.fails().says(&["prevent_destroy", kept]);
     }
 }

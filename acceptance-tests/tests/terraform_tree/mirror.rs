@@ -64,7 +64,13 @@ async fn terraform() {
 #[test]
 fn git_does_not_ignore_lock_files() {
     let mut git = std::process::Command::new("git");
-    git.args(["-c", "core.excludesFile=/dev/null", "check-ignore", "--no-index", "terraform/accounts/staging/.terraform.lock.hcl"]);
+    git.args([
+        "-c",
+        "core.excludesFile=/dev/null",
+        "check-ignore",
+        "--no-index",
+        "terraform/accounts/staging/.terraform.lock.hcl",
+    ]);
     assert_eq!(git.current_dir(repository()).status().unwrap().code(), Some(1));
 }
 

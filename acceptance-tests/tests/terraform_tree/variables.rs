@@ -18,7 +18,9 @@ async fn only_variables(environment: &str) -> (TreeCopy, &'static str) {
     let path = tree.path().join("terraform").join(directory);
     fs::create_dir(&path).unwrap();
     for file in files(&format!("terraform/environments/{environment}")) {
-        if ["variables.tf", "regions.tf", "environment.tf", "drill.tf", "terraform.tfvars", "drill.tfvars"].contains(&file.as_str()) {
+        if ["variables.tf", "regions.tf", "environment.tf", "drill.tf", "terraform.tfvars", "drill.tfvars"]
+            .contains(&file.as_str())
+        {
             fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), path.join(file)).unwrap();
         }
     }
@@ -80,7 +82,8 @@ async fn requires_access_to_the_apis() {
 #[ignore = "needs Terraform"]
 async fn a_drill_only_adds_a_region() {
     let (tree, directory) = only_variables("staging").await;
-    let output = "output \"dns\" {\n  value = { for name in keys(local.regions) : name => local.region_values[name].has_dns_record }\n}\n";
+    let output =
+        "output \"dns\" {\n  value = { for name in keys(local.regions) : name => local.region_values[name].has_dns_record }\n}\n";
     let folder = tree.path().join("terraform").join(directory);
     fs::write(folder.join("outputs.tf"), output).unwrap();
     let london = r#"{ name = "lon1" }, module.sfo1.region"#;

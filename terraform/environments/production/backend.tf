@@ -1,6 +1,6 @@
-# Uncomment this block before the first apply, with the values from `terraform -chdir=../../accounts/production output -raw backend`. Without
-# it, the state, which contains the clusters' secrets, is a local file. To move an existing state, run
-# `terraform init -migrate-state`.
+# Uncomment this block before the first apply, with the values from
+# `terraform -chdir=../../accounts/production output -raw backend`. Without it, the state, which contains the clusters' secrets,
+# is a local file. To move an existing state, run `terraform init -migrate-state`.
 #
 # terraform {
 #   backend "s3" {

@@ -1,5 +1,5 @@
-# Uncomment this block before the first apply, with the values from `terraform -chdir=../../accounts/staging output -raw backend`. Without
-# it, the state, which contains the clusters' secrets, is a local file. To move an existing state, run
+# Uncomment this block before the first apply, with the values from `terraform -chdir=../../accounts/staging output -raw backend`.
+# Without it, the state, which contains the clusters' secrets, is a local file. To move an existing state, run
 # `terraform init -migrate-state`.
 #
 # terraform {

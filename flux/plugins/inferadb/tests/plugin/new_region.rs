@@ -171,11 +171,7 @@ fn adds_a_region_that_builds_and_validates() {
         assert!(steps.contains(step), "{step}: {steps}");
     }
     // A second run changes nothing.
-    refuses(
-        &repo,
-        &LONDON[1..],
-        &["already exists: module `lon1`", "`flux/clusters/staging-lon1`"],
-    );
+    refuses(&repo, &LONDON[1..], &["already exists: module `lon1`", "`flux/clusters/staging-lon1`"]);
 }
 
 /// Terraform only loads some files by itself, and the last one that sets `regions` wins.
