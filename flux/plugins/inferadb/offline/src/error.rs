@@ -89,7 +89,7 @@ pub(crate) enum Error {
     NoVariables { kind: String, namespace: String, name: String },
     /// A Secret in `substituteFrom` is not in the repository.
     #[error(
-        "Secret `{namespace}/{name}` is not in the repository, so its variables are set to the string \"{PLACEHOLDER}\". Pass the real values with `--vars`."
+        "Secret `{namespace}/{name}` is not in the repository, so its variables are set to the string \"{PLACEHOLDER}\". Pass a Secret with its keys with `--vars`."
     )]
     UnknownSecret { namespace: String, name: String },
     #[error("`{0}` is encrypted with SOPS, but its Kustomization has no `spec.decryption`")]

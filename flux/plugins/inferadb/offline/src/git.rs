@@ -2,10 +2,56 @@
 
 use std::io::{Seek as _, Write as _};
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use crate::error::{Error, Result};
-use crate::program::git;
+use crate::installed::{find_on_path, search_path};
+use crate::program;
+
+/// The beginnings of the variables that git gets. They say where its configuration and the repository are.
+const VARIABLES: [&str; 11] = [
+    "DEVELOPER_DIR",
+    "GIT_CEILING_DIRECTORIES",
+    "GIT_CONFIG",
+    "GIT_DIR",
+    "GIT_INDEX_FILE",
+    "GIT_WORK_TREE",
+    "HOME",
+    "SUDO_UID",
+    "SYSTEMROOT",
+    "USERPROFILE",
+    "XDG_CONFIG_HOME",
+];
+
+/// Runs a command of git that only reads, and returns its standard output. A repository can bring its own configuration, as an
+/// archive or as a bare repository in one of its folders, so everything by which that starts a program is off.
+pub(crate) fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
+    let failed = |source| Error::Program { program: "git".to_owned(), source, advice: "Install it, or add its folder to PATH." };
+    let mut git = Command::new(find_on_path("git").ok_or_else(|| failed(std::io::ErrorKind::NotFound.into()))?);
+    let is_passed = |name: &str| VARIABLES.iter().any(|start| name.to_ascii_uppercase().starts_with(start));
+    // A version manager's shim reads settings from the current folder.
+    git.current_dir(std::path::MAIN_SEPARATOR_STR)
+        .env_clear()
+        .envs(std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_passed)))
+        .env("PATH", std::env::join_paths(search_path()).unwrap_or_default())
+        // Some callers parse messages, which must not be translated.
+        .env("LC_ALL", "C")
+        // A partial clone would fetch, with the repository's `core.sshCommand` or `ext::` remote.
+        .env("GIT_ALLOW_PROTOCOL", "")
+        .env("GIT_NO_LAZY_FETCH", "1")
+        .args(["-c", "core.fsmonitor=", "-c", "safe.bareRepository=explicit", "-C"])
+        .arg(std::path::absolute(repository).map_err(|source| Error::Read { path: repository.to_owned(), source })?)
+        .args(arguments);
+    program::large_output(&mut git, input).map_err(|error| match error {
+        Error::Command { message, .. } => Error::Command { command: format!("git {}", arguments.join(" ")), message },
+        other => other,
+    })
+}
+
+/// Returns whether git would check out this path. A commit or index that was built by hand can have any.
+pub(crate) fn is_valid_path(path: &str) -> bool {
+    path.split('/').all(|part| !matches!(part, "" | "." | "..") && !part.eq_ignore_ascii_case(".git"))
+}
 
 /// Returns the root of the repository that contains a folder.
 pub(crate) fn enclosing_repository(folder: &Path) -> Option<&Path> {
@@ -37,6 +83,11 @@ pub(crate) fn files_at_commit(repository: &Path, commit: &str, folder: &str) -> 
         .filter_map(|line| line.split_once('\t'))
         .filter_map(|(meta, path)| Some((meta.rsplit(' ').next()?, path)))
         .collect();
+    if let Some((_, path)) = entries.iter().find(|(_, path)| !is_valid_path(path)) {
+        return Err(Error::Usage(format!(
+            "commit {commit} has the invalid path `{path}`, so Flux cannot check it out. Do not merge it: git does not create such commits."
+        )));
+    }
     let contents = blobs(repository, entries.iter().map(|(hash, _)| *hash))?;
     let relative = |path: &str| match folder {
         "" => Some(path.to_owned()),
@@ -63,7 +114,8 @@ fn blobs<'h>(repository: &Path, hashes: impl Iterator<Item = &'h str>) -> Result
         let header = String::from_utf8_lossy(&rest[..end]).into_owned();
         let size = header.rsplit(' ').next().and_then(|size| size.parse::<usize>().ok());
         let Some(content) = size.and_then(|size| rest.get(end + 1..end + 1 + size)) else {
-            return Err(Error::Command { command: "git cat-file --batch".to_owned(), message: header });
+            let message = format!("{header}. If this is a partial clone, run `git fetch --refetch --no-filter`.");
+            return Err(Error::Command { command: "git cat-file --batch".to_owned(), message });
         };
         contents.push(content.to_vec());
         rest = rest.get(end + 2 + content.len()..).unwrap_or_default();

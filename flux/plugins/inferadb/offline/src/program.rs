@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, mpsc};
 use std::time::{Duration, Instant};
 
+use crate::confinement;
 use crate::error::{Error, Result};
 
 #[derive(Clone, Copy)]
@@ -66,19 +67,27 @@ impl Scratch {
         &self.0
     }
 
+    fn inside(&self, path: &str) -> Result<PathBuf> {
+        if Path::new(path).components().all(|part| matches!(part, Component::Normal(_))) {
+            return Ok(self.0.join(path));
+        }
+        Err(Error::Write { path: path.into(), source: std::io::Error::other("the path leaves its folder") })
+    }
+
     /// Creates a folder in it.
     pub(crate) fn folder(&self, path: &str) -> Result<()> {
         let _guard = delay_signals();
-        let path = self.0.join(path);
+        let path = self.inside(path)?;
         std::fs::create_dir_all(&path).map_err(|source| Error::Write { path, source })
     }
 
-    /// Writes a file in it.
+    /// Writes a new file in it.
     pub(crate) fn write(&self, path: &str, content: &[u8]) -> Result<()> {
         let _guard = delay_signals();
-        let path = self.0.join(path);
+        let path = self.inside(path)?;
         let mut options = std::fs::OpenOptions::new();
-        options.write(true).create(true).truncate(true);
+        // On some file systems, two names are the same file. The second must not replace what was checked.
+        options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let file = options.open(&path).or_else(|error| match path.parent() {
@@ -101,26 +110,29 @@ impl Drop for Scratch {
     }
 }
 
-/// Runs a program and returns its standard output. If it fails, the error contains its standard error.
-pub(crate) fn output(command: &mut Command) -> Result<Vec<u8>> {
-    output_within(command, Stdio::null(), LIMITS)
+/// Runs a program and returns its standard output. If it fails, the error contains its standard error. With a `readable` folder,
+/// it is confined to that.
+pub(crate) fn output(command: &mut Command, readable: Option<&Path>) -> Result<Vec<u8>> {
+    output_within(command, Stdio::null(), readable, LIMITS)
 }
 
-/// Runs git in a repository and returns its standard output.
-pub(crate) fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result<Vec<u8>> {
-    // Some callers parse messages, which must not be translated.
-    let mut git = Command::new("git");
-    output_within(git.env("LC_ALL", "C").arg("-C").arg(repository).args(arguments), input, GIT_LIMITS)
+/// Runs a program that prints whole commits.
+pub(crate) fn large_output(command: &mut Command, input: Stdio) -> Result<Vec<u8>> {
+    output_within(command, input, None, GIT_LIMITS)
 }
 
-fn output_within(command: &mut Command, input: Stdio, limits: Limits) -> Result<Vec<u8>> {
+fn output_within(command: &mut Command, input: Stdio, readable: Option<&Path>, limits: Limits) -> Result<Vec<u8>> {
     let program = command.get_program().to_string_lossy().into_owned();
     command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped());
     let deadline = Instant::now() + limits.time;
     let (sender, receiver) = mpsc::channel();
     let id = {
         let _guard = delay_signals();
-        let mut child = command.spawn().map_err(|source| {
+        let spawned = match readable {
+            Some(folder) => confinement::spawn(command, folder),
+            None => command.spawn(),
+        };
+        let mut child = spawned.map_err(|source| {
             let advice = "Install it, or add its folder to PATH.";
             Error::Program { program: program.clone(), source, advice }
         })?;
@@ -256,7 +268,7 @@ mod tests {
     use super::*;
 
     fn run_shell(script: &str, limits: Limits) -> String {
-        match output_within(Command::new("/bin/sh").args(["-c", script]), Stdio::null(), limits) {
+        match output_within(Command::new("/bin/sh").args(["-c", script]), Stdio::null(), None, limits) {
             Ok(output) => String::from_utf8_lossy(&output).into_owned(),
             Err(error) => error.to_string(),
         }

@@ -44,7 +44,7 @@ impl Tree {
     /// Like `from_folder`, with the output of `git::list_files`.
     pub(crate) fn from_listing(root: &Path, listing: Option<&str>) -> Result<Self> {
         let paths = match listing {
-            Some(listing) => listing.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect(),
+            Some(listing) => listing.split('\0').filter(|path| git::is_valid_path(path)).map(str::to_owned).collect(),
             None => walk(root)?,
         };
         Ok(Tree::from_paths(root, paths))
@@ -67,7 +67,13 @@ impl Tree {
                 last = folder;
             }
         }
-        let files = paths.into_iter().map(|path| (path.clone(), Content::Disk(root.join(path)))).collect();
+        // Git lists a file from its index even if its folder has become a link.
+        let links: Vec<String> =
+            folders.iter().filter(|folder| root.join(folder).is_symlink()).map(|link| format!("{link}/")).collect();
+        let is_behind_link = |path: &str| !links.is_empty() && links.iter().any(|link| format!("{path}/").starts_with(link));
+        folders.retain(|folder| !is_behind_link(folder));
+        let paths = paths.into_iter().filter(|path| !is_behind_link(path));
+        let files = paths.map(|path| (path.clone(), Content::Disk(root.join(path)))).collect();
         Tree { files: Arc::new(files), folders: Arc::new(folders), ignore: None, included: Arc::default() }
     }
 
@@ -184,7 +190,7 @@ impl Tree {
     }
 
     pub(crate) fn bytes(&self, path: &str) -> Result<Vec<u8>> {
-        match self.files.get(path).filter(|_| !self.excludes(path)) {
+        match self.files.get(path).filter(|content| content.is_file() && !self.excludes(path)) {
             Some(Content::Disk(file)) => std::fs::read(file).map_err(|source| Error::Read { path: file.clone(), source }),
             Some(Content::Memory(content)) => Ok(content.clone()),
             None => Err(Error::Read { path: PathBuf::from(path), source: std::io::ErrorKind::NotFound.into() }),
@@ -237,6 +243,20 @@ pub(crate) fn join_secure(path: &str) -> String {
         }
     }
     parts.join("/")
+}
+
+/// Returns where a file or folder of a checkout is, or would be. Fails if the way there has a link, which can lead anywhere.
+pub(crate) fn path_on_disk(root: &Path, path: &str) -> Result<PathBuf> {
+    let mut on_disk = root.to_owned();
+    for part in path.split('/') {
+        on_disk.push(part);
+        if !git::is_valid_path(part) || on_disk.is_symlink() {
+            return Err(Error::Usage(format!(
+                "`{path}` may be outside of the repository, because of `{part}`. Replace the link with a file or folder."
+            )));
+        }
+    }
+    Ok(on_disk)
 }
 
 /// Returns the paths of all files below a folder, except for git's own.

@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::created_secrets::created_secret;
 use crate::error::{Error, Result};
 use crate::object::Object;
-use crate::yaml;
+use crate::{secret_values, yaml};
 
 /// A value from a ConfigMap, a Secret, or a spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,10 +102,12 @@ impl ExternalValues {
         for file in files {
             let text = std::fs::read_to_string(file).map_err(|source| Error::Read { path: file.clone(), source })?;
             let path = file.display().to_string();
-            for node in yaml::parse(&text).map_err(|source| Error::Yaml { path: path.clone(), source })? {
+            // The parser's message can quote a value.
+            let invalid = |error: yaml::YamlError| Error::Usage(format!("{path}:{}: invalid YAML", error.line));
+            for node in yaml::parse(&text).map_err(invalid)? {
                 let value = node.to_json();
                 if value["kind"].is_string() && value["metadata"].is_object() {
-                    external.objects.push(Object(value));
+                    secret_values::hide(external.objects.push_mut(Object(value)));
                     continue;
                 }
                 let Value::Object(map) = value else {

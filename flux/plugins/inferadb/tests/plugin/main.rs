@@ -13,6 +13,8 @@ mod equality;
 mod faults;
 mod graph;
 mod helm;
+#[cfg(unix)]
+mod hostile;
 mod live;
 mod new_region;
 mod repo;

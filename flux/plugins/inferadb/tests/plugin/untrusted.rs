@@ -238,8 +238,8 @@ fn does_not_cache_secrets() {
         "{MAP}data: {{own: '{{{{ .Values.own }}}}', inline: '{{{{ .Values.inline }}}}', open: in-the-open}}\n"
     ));
     let ran = build(&repo, &helm, &["--vars", &secrets]);
-    assert!(ran.out.contains("inline: hunter2") && ran.out.contains("own: hunter2"), "{}{}", ran.out, ran.err);
-    assert!(files_containing(repo.cache(), "hunter2").is_empty());
+    assert!(ran.out.contains("inline: placeholder") && ran.out.contains("own: placeholder"), "{}{}", ran.out, ran.err);
+    assert!(files_containing(repo.cache(), "placeholder").is_empty());
     // Without a secret, the output is cached.
     repo.write("apps/web.yaml", &release(""));
     build(&repo, &helm, &["--vars", &secrets]);

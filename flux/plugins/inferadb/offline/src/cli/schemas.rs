@@ -34,7 +34,7 @@ pub struct SchemasArgs {
     /// Kubernetes version of all clusters [default: `schemas.kubernetes` in `.flux-inferadb.yaml`, or 1.36]
     #[arg(long, value_name = "VERSION")]
     pub(crate) kube_version: Option<String>,
-    /// helm executable, for charts with CustomResourceDefinitions in templates [default: $HELM, .build/bin/helm, or helm on PATH]
+    /// helm executable, for charts with CustomResourceDefinitions in templates [default: $HELM, or helm on PATH]
     #[arg(long, value_name = "FILE")]
     pub(crate) helm: Option<PathBuf>,
     #[command(flatten)]

@@ -33,7 +33,7 @@ pub(crate) struct RenderArgs {
     /// Local folder to use for a Flux source that is not this repository
     #[arg(long, value_name = "KIND/NAMESPACE/NAME=DIR", help_heading = "Build options")]
     pub(crate) source: Vec<String>,
-    /// kustomize executable [default: $KUSTOMIZE, .build/bin/kustomize, or kustomize on PATH]
+    /// kustomize executable [default: $KUSTOMIZE, or kustomize on PATH]
     #[arg(long, value_name = "FILE", help_heading = "Build options")]
     pub(crate) kustomize: Option<PathBuf>,
     /// Render everything again, and do not write to the cache
@@ -52,7 +52,7 @@ pub(crate) struct ReleaseArgs {
     /// `flux inferadb schemas`
     #[arg(long, value_name = "TEMPLATE")]
     pub(crate) chart_location: Vec<String>,
-    /// helm executable [default: $HELM, .build/bin/helm, or helm on PATH]
+    /// helm executable [default: $HELM, or helm on PATH]
     #[arg(long, value_name = "FILE")]
     pub(crate) helm: Option<PathBuf>,
     /// Kubernetes version that charts see [default: 1.36.0]. For schemas, it overrides `schemas.kubernetes` in

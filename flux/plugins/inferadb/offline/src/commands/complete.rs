@@ -9,8 +9,7 @@ use clap::{Arg, Command};
 
 use super::new_region;
 use crate::clusters;
-use crate::git::enclosing_repository;
-use crate::program;
+use crate::git::{enclosing_repository, git};
 use crate::tree::Tree;
 
 /// The shell may offer files.
@@ -151,7 +150,7 @@ fn environments(words: &[String]) -> Candidates {
 
 fn revisions(words: &[String]) -> Candidates {
     let arguments = ["for-each-ref", "--format=%(refname:short)%09%(subject)", "refs/heads", "refs/tags", "refs/remotes"];
-    let output = program::git(&repository(words), &arguments, Stdio::null()).unwrap_or_default();
+    let output = git(&repository(words), &arguments, Stdio::null()).unwrap_or_default();
     let revisions = String::from_utf8_lossy(&output).into_owned();
     let revision = |line: &str| line.split_once('\t').map(|(name, subject)| (name.to_owned(), subject.to_owned()));
     revisions.lines().filter_map(revision).collect()

@@ -9,9 +9,10 @@ use super::fleet_builder::{FleetBuilder, find_repository};
 use crate::cache::Cache;
 use crate::cli::{DoctorArgs, RenderArgs};
 use crate::clusters::{self, Definition, UnbuiltCluster};
+use crate::confinement::Confinement;
 use crate::error::Result;
 use crate::helm::{self, Helm};
-use crate::installed::{find_on_path, path_from_env};
+use crate::installed::{Tool, find_on_path, path_from_env};
 use crate::output::print;
 use crate::render::{Kustomize, VERSION};
 use crate::schemas::{Locations, Pin, SchemaFolder, Settings, pins_of};
@@ -47,7 +48,7 @@ fn missing(description: impl Into<String>, fix: impl Into<String>) -> Check {
 pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
     let args = &args.render;
     let repository = find_repository(&args.repository)?;
-    let mut checks = vec![check_git(), check_kustomize(args, &repository), check_helm(&repository), check_flux(), check_plugin()];
+    let mut checks = vec![check_git(), check_kustomize(args), check_helm(), check_flux(), check_plugin()];
     checks.extend(check_clusters(args, &repository));
     checks.push(check_schemas(args, &repository));
     let mut out = String::new();
@@ -73,16 +74,11 @@ fn check_git() -> Check {
     }
 }
 
-fn check_kustomize(args: &RenderArgs, repository: &Path) -> Check {
-    let has_own = repository.join("acceptance-tests/tools/kustomize/go.mod").is_file();
-    let fix = if has_own {
-        "cargo xtask tools kustomize".to_owned()
-    } else {
-        format!("go install sigs.k8s.io/kustomize/kustomize/v5@{VERSION}")
-    };
-    match Kustomize::find(args.kustomize.as_deref(), repository, &Cache::disabled()) {
+fn check_kustomize(args: &RenderArgs) -> Check {
+    let fix = format!("go install sigs.k8s.io/kustomize/kustomize/v5@{VERSION}");
+    match Kustomize::find(args.kustomize.as_deref(), &Cache::disabled()) {
         Ok(kustomize) => match kustomize.warning() {
-            None => ok(format!("kustomize {} ({})", kustomize.version, kustomize.program.display())),
+            None => check_confinement(&format!("kustomize {}", kustomize.version), &kustomize.tool),
             Some(warning) => warn(warning, fix),
         },
         // `KUSTOMIZE` takes precedence, so another kustomize would not help.
@@ -93,16 +89,19 @@ fn check_kustomize(args: &RenderArgs, repository: &Path) -> Check {
     }
 }
 
-fn check_helm(repository: &Path) -> Check {
-    let has_own = repository.join("acceptance-tests/tools/helm/go.mod").is_file();
-    let fix = if has_own {
-        "cargo xtask tools helm".to_owned()
-    } else {
-        format!("go install helm.sh/helm/v4/cmd/helm@{}", helm::VERSION)
-    };
-    match Helm::find(None, repository, &Cache::disabled()) {
+fn check_confinement(name: &str, tool: &Tool) -> Check {
+    let path = tool.path.display();
+    match tool.confinement {
+        Confinement::Landlock => ok(format!("{name} ({path}), confined by Landlock")),
+        Confinement::None => ok(format!("{name} ({path}), not confined: it only gets references that the plugin can resolve")),
+    }
+}
+
+fn check_helm() -> Check {
+    let fix = format!("go install helm.sh/helm/v4/cmd/helm@{}", helm::VERSION);
+    match Helm::find(None, &Cache::disabled()) {
         Ok(Some(helm)) => match helm.warning() {
-            None => ok(format!("helm {} ({})", helm.version, helm.program.display())),
+            None => check_confinement(&format!("helm {}", helm.version), &helm.tool),
             Some(warning) => warn(warning, fix),
         },
         _ => warn("helm is not installed, so Helm releases are not rendered", fix),

@@ -40,7 +40,7 @@ impl<'a> FleetBuilder<'a> {
     pub(super) fn new(args: &'a RenderArgs) -> Result<Self> {
         let repository = find_repository(&args.repository)?;
         let cache = if args.no_cache { Cache::disabled() } else { Cache::of_user() };
-        let kustomize = Kustomize::find(args.kustomize.as_deref(), &repository, &cache)?;
+        let kustomize = Kustomize::find(args.kustomize.as_deref(), &cache)?;
         if let Some(warning) = kustomize.warning() {
             print_warning(&warning);
         }

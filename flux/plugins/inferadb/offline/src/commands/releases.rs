@@ -46,7 +46,7 @@ pub(super) fn renderer(
         let message = format!("invalid `--api-versions {version}`: use the format GROUP/VERSION or GROUP/VERSION/KIND");
         return Err(Error::Usage(message));
     }
-    let helm = match Helm::find(args.helm.as_deref(), &builder.repository, &builder.cache) {
+    let helm = match Helm::find(args.helm.as_deref(), &builder.cache) {
         Ok(Some(helm)) => Ok(helm),
         Ok(None) => Err(format!(
             "helm is not installed. Run `go install helm.sh/helm/v4/cmd/helm@{VERSION}`, or set its path with `--helm` or $HELM."

@@ -9,6 +9,7 @@ mod go_value;
 mod names;
 mod objects;
 mod release_renderer;
+mod self_contained;
 mod strvals;
 mod template;
 mod values;

@@ -10,7 +10,7 @@ use super::chart_source;
 use super::charts::Charts;
 use super::names::{self, MAX_RELEASE_NAME, is_api_version};
 use super::objects::{self, ReleaseObjects};
-use super::template::{self, Helm, Request};
+use super::template::{Helm, Request};
 use super::values::{ComposedValues, SecretValues, compose_values};
 use crate::cache::{Cache, hex};
 use crate::error::{Error, Result};
@@ -21,9 +21,10 @@ use crate::progress::Progress;
 use crate::scopes::Scopes;
 use crate::sources::Artifacts;
 use crate::tree::Tree;
+use crate::yaml;
 
 /// Part of each cache key. Change it when the same input renders differently.
-const CACHE_FORMAT: &str = "helm 1";
+const CACHE_FORMAT: &str = "helm 2";
 
 /// How to render releases.
 pub(crate) struct Settings {
@@ -165,6 +166,8 @@ impl ReleaseRenderer {
     fn template(&self, helm: &Helm, request: &Request<'_>, use_cache: bool) -> Result<Arc<str>> {
         let disabled = Cache::disabled();
         let cache = if use_cache { &self.settings.cache } else { &disabled };
+        let chart = helm.admit(request.chart)?;
+        let request = &Request { chart: &chart, ..*request };
         let key = cache_key(helm, request)?;
         let shared = Arc::clone(self.outputs.lock().unwrap_or_else(PoisonError::into_inner).entry(key.clone()).or_default());
         let output = shared.get_or_init(|| {
@@ -234,7 +237,7 @@ fn cache_key(helm: &Helm, request: &Request<'_>) -> Result<String> {
     for text in [CACHE_FORMAT, &helm.version, request.release, request.namespace, request.kube_version] {
         add(text.as_bytes());
     }
-    add(template::to_yaml_compatible_json(request.values).as_bytes());
+    add(yaml::emit_json(request.values).as_bytes());
     add(format!("{:?} {:?} {}", request.integers, request.api_versions, request.checks_schema).as_bytes());
     for path in request.chart.files_below("") {
         add(path.as_bytes());

@@ -77,6 +77,11 @@ pub(crate) fn compose_values(
         if variable.value.trim() == sops::PLACEHOLDER {
             return Err(Error::NotRendered(format!("key `{key}` of {kind} `{namespace}/{name}` is encrypted with SOPS")));
         }
+        if variable.secret && variable.value.starts_with(PLACEHOLDER) {
+            return Err(Error::NotRendered(format!(
+                "key `{key}` of {kind} `{namespace}/{name}` is hidden. Only keys that end in `.yaml` keep their fields."
+            )));
+        }
         let parsed = yaml::parse_one(&variable.value).map_err(|error| {
             // The message may quote the value.
             let reason = if variable.secret { format!("line {}", error.line) } else { error.to_string() };

@@ -19,13 +19,7 @@ pub(super) fn locate(tree: &Tree, files: &[String], missing: &[(String, String)]
     };
     for (path, reference) in missing.iter().filter(is_in_message) {
         if let Some(line) = line_of_reference(tree, path, reference) {
-            let is_ignored = join(parent_of(path), reference).is_some_and(|target| tree.ignores(&target));
-            let (path, reference) = (path.clone(), reference.clone());
-            return if is_ignored {
-                Error::IgnoredFile { path, line, reference }
-            } else {
-                Error::NoFile { path, line, reference }
-            };
+            return missing_file(tree, path, line, reference);
         }
     }
     let mut parsed = Vec::new();
@@ -82,6 +76,13 @@ pub(super) fn locate(tree: &Tree, files: &[String], missing: &[(String, String)]
         Some((path, document)) => at(path, document.line),
         None => Error::Kustomize(message),
     }
+}
+
+/// Returns the error for a reference in the file at `path` to something that the source lacks.
+pub(super) fn missing_file(tree: &Tree, path: &str, line: usize, reference: &str) -> Error {
+    let is_ignored = join(parent_of(path), reference).is_some_and(|target| tree.ignores(&target));
+    let (path, reference) = (path.to_owned(), reference.to_owned());
+    if is_ignored { Error::IgnoredFile { path, line, reference } } else { Error::NoFile { path, line, reference } }
 }
 
 /// Returns the line of a file that contains a path as a whole word.

@@ -1,17 +1,21 @@
-//! Finds the files that a build uses, by following the references in `kustomization.yaml` files. They determine the cache key,
-//! and are the only files that kustomize gets to see.
+//! Finds the files that a build uses, by following the references in `kustomization.yaml` files. They determine the cache key.
+//!
+//! A confined kustomize cannot read other files, whatever is missed here. One that is not confined only runs if every reference
+//! is resolved, and gets each file with references as the plugin has parsed it (ADR 0044).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
-use super::build_error::line_of_reference;
+use super::build_error::{line_of_reference, missing_file};
 use super::document::Document;
 use super::kustomization_file::{KUSTOMIZATION_FILE_NAMES, KustomizationFile};
 use super::merged_lists;
+use super::references::{self, Role, fold_case};
 use super::remote::{self, RemoteReference};
 use super::renderer::Rendered;
+use crate::confinement::{self, Confinement};
 use crate::error::{Error, Result};
 use crate::sops;
 use crate::tree::{Tree, join};
@@ -22,7 +26,7 @@ use crate::yaml;
 pub(crate) struct InputFiles {
     /// Contents by path.
     pub(crate) files: BTreeMap<String, Vec<u8>>,
-    /// Whether the build may use other files too: configurations of transformers and generators have their own references.
+    /// Whether the build may use other files too, as some references are not resolved.
     pub(crate) needs_all: bool,
     /// Whether the generated `kustomization.yaml` refers to the file of `merged_lists`.
     pub(crate) needs_merged_lists: bool,
@@ -65,208 +69,197 @@ impl InputFiles {
 
 /// Collects the files that a generated `kustomization.yaml` uses. With `decrypts`, values that SOPS encrypted are replaced with
 /// placeholders.
-pub(super) fn collect(tree: &Tree, folder: &str, kustomization: &KustomizationFile, decrypts: bool) -> Result<InputFiles> {
-    let folders = BTreeSet::from([folder.to_owned()]);
-    let mut collector =
-        Collector { tree, decrypts, folders, has_patches: false, has_schema: false, input: InputFiles::default() };
-    collector.add_references(folder, &kustomization.path, &kustomization.content)?;
+pub(super) fn collect(
+    tree: &Tree,
+    folder: &str,
+    kustomization: &KustomizationFile,
+    decrypts: bool,
+    confinement: Confinement,
+) -> Result<InputFiles> {
+    let mut collector = Collector {
+        tree,
+        decrypts,
+        confinement,
+        folders: BTreeSet::from([folder.to_owned()]),
+        has_patches: false,
+        has_schema: false,
+        rewritten: BTreeMap::new(),
+        input: InputFiles::default(),
+    };
+    let mut content = kustomization.content.clone();
+    collector.add_kustomization(folder, &kustomization.path, &mut content)?;
+    let Collector { mut input, rewritten, has_patches, has_schema, .. } = collector;
     // Kustomize reports an error if there is more than one.
     for path in KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)).filter(|path| tree.has_file(path)) {
-        collector.input.files.insert(path.clone(), tree.bytes(&path)?);
+        input.files.insert(path.clone(), tree.bytes(&path)?);
     }
-    let mut input = collector.input;
-    let mut content = kustomization.content.clone();
-    input.needs_merged_lists = collector.has_patches && !collector.has_schema && !input.needs_all;
+    input.needs_merged_lists = has_patches && !has_schema && !input.needs_all;
     if input.needs_merged_lists {
         content.insert("openapi".to_owned(), json!({"path": merged_lists::FILE_NAME}));
     }
-    input.files.insert(kustomization.path.clone(), Value::Object(content).to_string().into_bytes());
-    let stand_ins = remote::replace(&mut input.files, &input.remote);
-    input.unreferenced.extend(stand_ins);
+    input.files.extend(rewritten);
+    input.files.insert(kustomization.path.clone(), yaml::emit_json(&Value::Object(content)).into_bytes());
     Ok(input)
 }
 
 struct Collector<'t> {
     tree: &'t Tree,
     decrypts: bool,
+    confinement: Confinement,
     /// The folders whose `kustomization.yaml` was followed.
     folders: BTreeSet<String>,
     has_patches: bool,
     /// Whether a `kustomization.yaml` chooses a schema.
     has_schema: bool,
+    /// The `kustomization.yaml` files that kustomize gets in another form.
+    rewritten: BTreeMap<String, Vec<u8>>,
     input: InputFiles,
 }
 
+/// Where a reference is written.
+#[derive(Clone, Copy)]
+struct Origin<'o> {
+    /// The folder that it is relative to.
+    folder: &'o str,
+    path: &'o str,
+}
+
 impl Collector<'_> {
-    fn add_folder(&mut self, folder: &str) -> Result<()> {
+    fn add_folder(&mut self, origin: Origin<'_>, reference: &str, folder: &str) -> Result<()> {
         if !self.folders.insert(folder.to_owned()) {
             return Ok(());
         }
-        for path in KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)) {
-            if !self.tree.has_file(&path) {
-                continue;
-            }
-            let bytes = self.tree.bytes(&path)?;
-            // Kustomize reports invalid files.
-            let node = std::str::from_utf8(&bytes).ok().and_then(|text| yaml::parse_one(text).ok());
-            self.input.files.insert(path.clone(), bytes);
-            if let Some(Value::Object(content)) = node.map(|node| node.to_json()) {
-                self.add_references(folder, &path, &content)?;
-            }
+        let paths = KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name));
+        let paths: Vec<String> = paths.filter(|path| self.tree.has_file(path)).collect();
+        if paths.is_empty() && self.confinement == Confinement::None {
+            return self.add_missing(origin, &format!("{reference}/{}", KUSTOMIZATION_FILE_NAMES[0]));
         }
-        Ok(())
-    }
-
-    /// Follows the references in the `kustomization.yaml` at `path`.
-    fn add_references(&mut self, folder: &str, path: &str, content: &Map<String, Value>) -> Result<()> {
-        for field in ["resources", "components", "bases"] {
-            for reference in strings(get(content, field)) {
-                // A component changes other objects, so they cannot be built without it.
-                if field != "components" && self.is_remote_file(folder, reference) {
-                    self.add_remote(path, reference);
-                } else {
-                    self.add_resource(folder, path, reference)?;
-                }
+        for path in paths {
+            self.input.files.insert(path.clone(), self.tree.bytes(&path)?);
+            let parsed = self.tree.text(&path).and_then(|text| {
+                yaml::parse_one(&text).map(|node| node.to_json()).map_err(|source| Error::Yaml { path: path.clone(), source })
+            });
+            let original = match parsed {
+                Ok(content) => content,
+                // Kustomize reports invalid files.
+                Err(_) if self.confinement == Confinement::Landlock => continue,
+                Err(error) => return Err(error),
+            };
+            let mut content = original.clone();
+            if let Some(content) = content.as_object_mut() {
+                self.add_kustomization(folder, &path, content)?;
             }
-        }
-        for field in ["generators", "transformers", "validators"] {
-            for reference in strings(get(content, field)) {
-                self.input.needs_all = true;
-                if reference.contains('\n') {
-                    self.check_plugins(folder, path, reference)?;
-                    continue;
-                }
-                self.add_resource(folder, path, reference)?;
-                if let Some(file) = join(folder, reference).filter(|file| self.tree.has_file(file)) {
-                    self.check_plugins(folder, &file, &self.tree.text(&file)?)?;
-                }
-            }
-        }
-        self.input.needs_all |= content.keys().any(|key| key.to_ascii_lowercase().starts_with("helm"));
-        for field in ["crds", "configurations", "patchesStrategicMerge"] {
-            for reference in strings(get(content, field)) {
-                self.add_file(folder, path, reference, None)?;
-            }
-        }
-        for field in ["patches", "patchesJson6902", "replacements"] {
-            for item in items(get(content, field)) {
-                if let Some(reference) = get_in(item, "path").and_then(Value::as_str) {
-                    let format = (field == "patches").then(|| sops::Format::from_path(reference));
-                    self.add_file(folder, path, reference, format)?;
-                }
-            }
-        }
-        self.has_patches |= ["patches", "patchesStrategicMerge"].iter().any(|field| get(content, field).is_some());
-        let schema = get(content, "openapi");
-        self.has_schema |= schema.is_some();
-        if let Some(reference) = schema.and_then(|schema| get_in(schema, "path")).and_then(Value::as_str) {
-            self.add_file(folder, path, reference, None)?;
-        }
-        for (field, is_secret) in [("configMapGenerator", false), ("secretGenerator", true)] {
-            for item in items(get(content, field)) {
-                for reference in strings(get_in(item, "files")) {
-                    let (key, file) = reference.split_once('=').unwrap_or((reference, reference));
-                    if self.is_remote_file(folder, file) {
-                        self.add_remote(path, file);
-                        continue;
-                    }
-                    self.input.opaque.extend(join(folder, file));
-                    self.add_file(folder, path, file, is_secret.then(|| sops::Format::from_path(key)))?;
-                }
-                for reference in strings(get_in(item, "envs")).chain(get_in(item, "env").and_then(Value::as_str)) {
-                    self.input.opaque.extend(join(folder, reference));
-                    self.add_file(folder, path, reference, is_secret.then(|| sops::Format::of_env_file(reference)))?;
-                }
+            if self.confinement == Confinement::None || content != original {
+                self.rewritten.insert(path, yaml::emit_json(&content).into_bytes());
             }
         }
         Ok(())
     }
 
-    /// Checks that the configuration of generators or transformers refers to no file outside of the source.
-    fn check_plugins(&self, folder: &str, path: &str, text: &str) -> Result<()> {
-        // Kustomize reports invalid files.
-        let documents = yaml::parse(text).unwrap_or_default();
-        documents.iter().try_for_each(|document| self.check_plugin(folder, path, &document.to_json()))
-    }
-
-    fn check_plugin(&self, folder: &str, path: &str, value: &Value) -> Result<()> {
-        match value {
-            Value::Object(map) => {
-                for (key, value) in map {
-                    let key = key.to_ascii_lowercase();
-                    // These contain paths to fields, not to files.
-                    if key == "fieldspecs" || key == "fieldpaths" {
-                        continue;
-                    }
-                    let is_file = ["path", "paths", "file", "files", "env", "envs"].contains(&key.as_str());
-                    for name in value.as_str().into_iter().chain(strings(Some(value))).filter(|_| is_file) {
-                        self.check_inside(folder, path, name.split_once('=').map_or(name, |(_, file)| file))?;
-                    }
-                    self.check_plugin(folder, path, value)?;
-                }
-                Ok(())
+    fn add_kustomization(&mut self, folder: &str, path: &str, content: &mut Map<String, Value>) -> Result<()> {
+        let origin = Origin { folder, path };
+        for key in content.keys() {
+            match fold_case(key).as_str() {
+                "patches" | "patchesstrategicmerge" => self.has_patches = true,
+                "openapi" => self.has_schema = true,
+                field if field.starts_with("helm") => self.add_unresolved(origin, key)?,
+                _ => {}
             }
-            Value::Array(items) => items.iter().try_for_each(|item| self.check_plugin(folder, path, item)),
-            _ => Ok(()),
         }
+        references::of_kustomization(content).into_iter().try_for_each(|(role, reference)| self.add(origin, role, reference))
     }
 
-    /// Rejects references to files outside of the source. Flux does not read them, but kustomize would read any file on this
-    /// machine.
-    fn check_inside(&self, folder: &str, path: &str, reference: &str) -> Result<()> {
-        if reference.contains('\n') || (!reference.starts_with('/') && join(folder, reference).is_some()) || is_remote(reference)
-        {
-            return Ok(());
+    /// Adds what a reference names, and replaces the reference if kustomize must get another.
+    fn add(&mut self, origin: Origin<'_>, role: Role, reference: &mut String) -> Result<()> {
+        match role {
+            Role::Resource if self.is_remote_file(origin, reference) => *reference = self.add_remote(origin, reference),
+            // A component changes other objects, so they cannot be built without it.
+            Role::Resource | Role::Component => self.add_resource(origin, reference)?,
+            Role::Plugins => self.add_plugins(origin, reference)?,
+            Role::PatchOrInline if self.is_inline(origin, reference) => self.mark_as_inline(origin, reference)?,
+            Role::PatchOrInline | Role::File => self.add_file(origin, reference, None)?,
+            Role::Patch => self.add_file(origin, reference, Some(sops::Format::from_path(reference)))?,
+            Role::Data { is_secret } => {
+                let start = reference.find('=').map_or(0, |at| at + 1);
+                let (key, file) = reference.split_at(start);
+                if self.is_remote_file(origin, file) {
+                    *reference = format!("{key}{}", self.add_remote(origin, file));
+                    return Ok(());
+                }
+                let name = key.strip_suffix('=').unwrap_or(file);
+                self.input.opaque.extend(join(origin.folder, file));
+                self.add_file(origin, file, is_secret.then(|| sops::Format::from_path(name)))?;
+            }
+            Role::Env { is_secret } => {
+                self.input.opaque.extend(join(origin.folder, reference));
+                self.add_file(origin, reference, is_secret.then(|| sops::Format::of_env_file(reference)))?;
+            }
         }
-        let line = line_of_reference(self.tree, path, reference).unwrap_or(1);
-        Err(Error::Outside { path: path.to_owned(), line, reference: reference.to_owned() })
+        Ok(())
+    }
+
+    /// Adds the configuration of generators, transformers or validators, and the files that it names.
+    fn add_plugins(&mut self, origin: Origin<'_>, reference: &mut String) -> Result<()> {
+        let is_inline = self.is_inline(origin, reference);
+        if !is_inline {
+            self.add_resource(origin, reference)?;
+        }
+        let file = join(origin.folder, reference).filter(|file| self.tree.has_file(file));
+        let text = match &file {
+            Some(file) => self.tree.text(file)?,
+            None if is_inline => reference.clone(),
+            // A folder can generate and patch the configuration.
+            None => return self.add_unresolved(origin, reference),
+        };
+        let Ok(documents) = yaml::parse(&text) else { return self.add_unresolved(origin, reference) };
+        let mut configs: Vec<Value> = documents.iter().map(yaml::Node::to_json).filter(|config| !config.is_null()).collect();
+        let inner = Origin { path: file.as_deref().unwrap_or(origin.path), ..origin };
+        for config in &mut configs {
+            let kind = config["kind"].as_str().unwrap_or("kind").to_owned();
+            match references::of_plugin(config) {
+                Some(references) => references.into_iter().try_for_each(|(role, reference)| self.add(inner, role, reference))?,
+                None => self.add_unresolved(inner, &kind)?,
+            }
+        }
+        if self.confinement == Confinement::None {
+            *reference = configs.iter().map(yaml::emit_json).collect::<Vec<_>>().join("\n---\n");
+            self.mark_as_inline(origin, reference)?;
+        }
+        Ok(())
+    }
+
+    fn is_inline(&self, origin: Origin<'_>, reference: &str) -> bool {
+        let is_yaml = || reference.contains('\n') || yaml::parse_one(reference).is_ok_and(|node| node.to_json().is_object());
+        !self.exists(origin, reference) && is_yaml()
+    }
+
+    /// Makes an inline text harmless as a path, which kustomize tries if it is not valid.
+    fn mark_as_inline(&mut self, origin: Origin<'_>, text: &mut String) -> Result<()> {
+        if self.confinement == Confinement::None {
+            text.insert_str(0, "#\n");
+            if text.split(['/', '\\']).any(|part| part == "..") {
+                return self.add_unresolved(origin, "..");
+            }
+        }
+        Ok(())
     }
 
     /// Adds a file, or a folder with a `kustomization.yaml`.
-    fn add_resource(&mut self, folder: &str, path: &str, reference: &str) -> Result<()> {
-        self.check_inside(folder, path, reference)?;
-        if let Some(target) = join(folder, reference) {
-            if self.tree.has_file(&target) {
-                return self.add_file(folder, path, reference, None);
+    fn add_resource(&mut self, origin: Origin<'_>, reference: &str) -> Result<()> {
+        match self.resolve(origin, reference)? {
+            folder if !self.tree.has_file(&folder) && self.tree.has_folder(&folder) => {
+                self.add_folder(origin, reference, &folder)
             }
-            if self.tree.has_folder(&target) {
-                return self.add_folder(&target);
-            }
-        }
-        if is_remote(reference) {
-            return Err(self.remote(path, reference).to_error());
-        }
-        self.input.missing.push((path.to_owned(), reference.to_owned()));
-        Ok(())
-    }
-
-    fn is_remote_file(&self, folder: &str, reference: &str) -> bool {
-        let exists = |target: String| self.tree.has_file(&target) || self.tree.has_folder(&target);
-        is_remote(reference) && !join(folder, reference).is_some_and(exists)
-    }
-
-    fn remote(&self, path: &str, reference: &str) -> RemoteReference {
-        let line = line_of_reference(self.tree, path, reference).unwrap_or(1);
-        RemoteReference { path: path.to_owned(), line, reference: reference.to_owned() }
-    }
-
-    fn add_remote(&mut self, path: &str, reference: &str) {
-        let remote = self.remote(path, reference);
-        if !self.input.remote.contains(&remote) {
-            self.input.remote.push(remote);
+            _ => self.add_file(origin, reference, None),
         }
     }
 
-    /// Adds a file that `from` refers to. If it has a format and is encrypted, its values are replaced with placeholders.
-    fn add_file(&mut self, folder: &str, from: &str, reference: &str, format: Option<sops::Format>) -> Result<()> {
-        self.check_inside(folder, from, reference)?;
-        let Some(path) = join(folder, reference).filter(|path| self.tree.has_file(path)) else {
-            if is_remote(reference) {
-                return Err(self.remote(from, reference).to_error());
-            }
-            self.input.missing.push((from.to_owned(), reference.to_owned()));
-            return Ok(());
-        };
+    /// Adds a file. If it has a format and is encrypted, its values are replaced with placeholders.
+    fn add_file(&mut self, origin: Origin<'_>, reference: &str, format: Option<sops::Format>) -> Result<()> {
+        let path = self.resolve(origin, reference)?;
+        if !self.tree.has_file(&path) {
+            return self.add_missing(origin, reference);
+        }
         let bytes = self.tree.bytes(&path)?;
         match format.filter(|_| self.decrypts).and_then(|format| sops::mask_file(&bytes, format)) {
             Some(masked) => _ = self.input.files.insert(path, masked),
@@ -275,23 +268,71 @@ impl Collector<'_> {
         }
         Ok(())
     }
-}
 
-/// Returns a field. Like Go's JSON decoder, it ignores the case of the name.
-fn get<'v>(content: &'v Map<String, Value>, name: &str) -> Option<&'v Value> {
-    content.get(name).or_else(|| content.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value))
-}
+    /// Returns the path in the source that a reference names. Flux reads nothing outside of it.
+    fn resolve(&mut self, origin: Origin<'_>, reference: &str) -> Result<String> {
+        if self.is_remote_file(origin, reference) {
+            return Err(self.remote(origin, reference).to_error());
+        }
+        let Some(path) = join(origin.folder, reference).filter(|_| !reference.starts_with('/')) else {
+            let line = self.line(origin, reference);
+            return Err(Error::Outside { path: origin.path.to_owned(), line, reference: reference.to_owned() });
+        };
+        // For kustomize, these can be URLs, paths of Windows, or inline text.
+        if reference.contains([':', '\\', '\n']) {
+            self.add_unresolved(origin, reference)?;
+        }
+        Ok(path)
+    }
 
-fn get_in<'v>(item: &'v Value, name: &str) -> Option<&'v Value> {
-    get(item.as_object()?, name)
-}
+    fn add_missing(&mut self, origin: Origin<'_>, reference: &str) -> Result<()> {
+        if self.confinement == Confinement::None {
+            return Err(missing_file(self.tree, origin.path, self.line(origin, reference), reference));
+        }
+        self.input.missing.push((origin.path.to_owned(), reference.to_owned()));
+        Ok(())
+    }
 
-fn items(value: Option<&Value>) -> impl Iterator<Item = &Value> {
-    value.and_then(Value::as_array).into_iter().flatten()
-}
+    /// Records that only kustomize knows which files something uses. Fails unless it is confined.
+    fn add_unresolved(&mut self, origin: Origin<'_>, what: &str) -> Result<()> {
+        if self.confinement == Confinement::None {
+            let location = format!("{}:{}", origin.path, self.line(origin, what));
+            return Err(Error::NotRendered(format!("{location}: `{what}` can refer to any file. {}", confinement::ADVICE)));
+        }
+        self.input.needs_all = true;
+        Ok(())
+    }
 
-fn strings(value: Option<&Value>) -> impl Iterator<Item = &str> {
-    items(value).filter_map(Value::as_str)
+    fn exists(&self, origin: Origin<'_>, reference: &str) -> bool {
+        join(origin.folder, reference).is_some_and(|path| self.tree.has_file(&path) || self.tree.has_folder(&path))
+    }
+
+    fn is_remote_file(&self, origin: Origin<'_>, reference: &str) -> bool {
+        is_remote(reference) && !self.exists(origin, reference)
+    }
+
+    fn line(&self, origin: Origin<'_>, reference: &str) -> usize {
+        line_of_reference(self.tree, origin.path, reference).unwrap_or(1)
+    }
+
+    fn remote(&self, origin: Origin<'_>, reference: &str) -> RemoteReference {
+        RemoteReference { path: origin.path.to_owned(), line: self.line(origin, reference), reference: reference.to_owned() }
+    }
+
+    /// Adds a stand-in for a remote file, and returns the reference to it. As a manifest, it contains no objects. In a generated
+    /// object, it shows what is missing.
+    fn add_remote(&mut self, origin: Origin<'_>, reference: &str) -> String {
+        let remote = self.remote(origin, reference);
+        let position = self.input.remote.iter().position(|known| *known == remote).unwrap_or_else(|| {
+            self.input.remote.push(remote);
+            self.input.remote.len() - 1
+        });
+        let stand_in = remote::stand_in(position, reference);
+        let path = join(origin.folder, &stand_in).unwrap_or_default();
+        self.input.files.insert(path.clone(), format!("# {}\n", reference.escape_debug()).into_bytes());
+        self.input.unreferenced.insert(path);
+        stand_in
+    }
 }
 
 fn is_remote(reference: &str) -> bool {

@@ -1,12 +1,11 @@
 //! Runs the kustomize program.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::Path;
 
 use crate::cache::Cache;
 use crate::error::{Error, Result};
-use crate::installed::{find_on_path, path_from_env, version_output};
-use crate::program;
+use crate::installed::{self, Tool};
+use crate::program::Scratch;
 
 /// The version of the library in Flux 2.9 (`sigs.k8s.io/kustomize/api` v0.21.1).
 pub(crate) const VERSION: &str = "v5.8.1";
@@ -15,27 +14,26 @@ const MIN_VERSION: (u32, u32) = (5, 8);
 /// The line that `buildMetadata: [managedByLabel]` adds, without the version.
 const MANAGED_BY: &str = "    app.kubernetes.io/managed-by: kustomize-";
 
+const OUTSIDE: &str = "it needs a file or URL outside of the source, where Flux cannot read it. Copy it into the repository, and use a relative path.";
+
 /// An installed kustomize.
 #[derive(Clone, Debug)]
 pub(crate) struct Kustomize {
-    pub(crate) program: PathBuf,
+    pub(crate) tool: Tool,
     pub(crate) version: String,
 }
 
 impl Kustomize {
-    /// Finds kustomize: the `chosen` path, `KUSTOMIZE`, the repository's `.build/bin`, or `PATH`.
-    pub(crate) fn find(chosen: Option<&Path>, repository: &Path, cache: &Cache) -> Result<Self> {
-        let chosen = chosen.map(Path::to_owned).or_else(|| path_from_env("KUSTOMIZE"));
-        let in_repository = || Some(repository.join(".build/bin/kustomize")).filter(|path| path.is_file());
-        let program = chosen.or_else(in_repository).or_else(|| find_on_path("kustomize")).ok_or_else(|| {
+    /// Finds kustomize: the `chosen` path, `KUSTOMIZE`, or `PATH`.
+    pub(crate) fn find(chosen: Option<&Path>, cache: &Cache) -> Result<Self> {
+        let advice = "Set the path of kustomize with `--kustomize` or KUSTOMIZE.";
+        let path = installed::find("kustomize", chosen, "KUSTOMIZE", advice)?.ok_or_else(|| {
             Error::Usage(format!(
                 "kustomize is not installed. Install {VERSION} or later with `go install sigs.k8s.io/kustomize/kustomize/v5@{VERSION}`. If it is not on PATH, set its path with `--kustomize` or KUSTOMIZE."
             ))
         })?;
-        // Builds run in another folder.
-        let program = std::path::absolute(&program).unwrap_or(program);
-        let version = version(&program, cache)?;
-        Ok(Kustomize { program, version })
+        let (tool, output) = Tool::probe(&path, &["version"], advice, cache)?;
+        Ok(Kustomize { version: parse_version(&tool.path, &output)?, tool })
     }
 
     /// Returns a warning if this version may render differently from Flux.
@@ -45,27 +43,23 @@ impl Kustomize {
             (Some(major), Some(minor)) if major == MIN_VERSION.0 && minor >= MIN_VERSION.1 => None,
             _ => Some(format!(
                 "`{}` is kustomize {}, but Flux 2.9 uses {VERSION}. The output may differ.",
-                self.program.display(),
+                self.tool.path.display(),
                 self.version
             )),
         }
     }
 
-    /// Runs `kustomize build` for a folder of `root`. The process cannot download anything: it finds no git and has no network.
-    pub(crate) fn build(&self, root: &Path, folder: &str) -> Result<String> {
-        let unreachable = "http://127.0.0.1:1";
-        let mut command = Command::new(&self.program);
-        command
-            .args(["build", "--load-restrictor", "LoadRestrictionsNone", "--reorder", "none"])
-            .arg(root.join(folder))
-            .current_dir(root)
-            .env_clear()
-            .env("PATH", "")
-            .env("HOME", root)
-            // Collects garbage less often, since the process is short.
-            .env("GOGC", "400")
-            .envs(["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"].map(|name| (name, unreachable)));
-        match program::output(&mut command) {
+    /// Runs `kustomize build` for a folder of `scratch`.
+    pub(crate) fn build(&self, scratch: &Scratch, folder: &str) -> Result<String> {
+        let root = scratch.path();
+        let output = self.tool.run(scratch, |command| {
+            command
+                .args(["build", "--load-restrictor", "LoadRestrictionsNone", "--reorder", "none"])
+                .arg(root.join(folder))
+                // Collects garbage less often, since the process is short.
+                .env("GOGC", "400")
+        });
+        match output {
             // The library in the controller does not know its version.
             Ok(output) => String::from_utf8(output)
                 .map(|text| text.replace(&format!("{MANAGED_BY}{}\n", self.version), &format!("{MANAGED_BY}(devel)\n")))
@@ -80,6 +74,11 @@ impl Kustomize {
 fn clean_up(message: &str, root: &Path) -> String {
     let prefix = format!("{}/", root.display());
     let message = message.replace(&prefix, "").replace(&*root.to_string_lossy(), ".");
+    // The message would tell whether a file of this machine exists, and where a link points.
+    let outside = [" lstat /", " open /", " read /", "in directory '/", "permission denied"];
+    if outside.iter().any(|sign| message.contains(sign)) || message.split('\'').any(|path| is_outside_folder(path, &message)) {
+        return OUTSIDE.to_owned();
+    }
     let lines = message
         .lines()
         .filter(|line| !line.starts_with("# Warning") && !line.starts_with("Flag --") && !line.contains(" Warning: "));
@@ -87,9 +86,11 @@ fn clean_up(message: &str, root: &Path) -> String {
     message.trim().trim_start_matches("Error: ").to_owned()
 }
 
-fn version(program: &Path, cache: &Cache) -> Result<String> {
-    let advice = "Set the path of kustomize with `--kustomize` or KUSTOMIZE.";
-    let output = version_output(program, &["version"], advice, cache)?;
+fn is_outside_folder(path: &str, message: &str) -> bool {
+    path.starts_with('/') && message.contains(&format!("'{path}' must resolve to a file"))
+}
+
+fn parse_version(program: &Path, output: &str) -> Result<String> {
     // `v5.8.1`, or `{kustomize/v5.5.0  2024-…  }` in older versions.
     let version = output.trim_matches(['{', '}']).split_whitespace().next().unwrap_or_default();
     let version = version.rsplit('/').next().unwrap_or(version);

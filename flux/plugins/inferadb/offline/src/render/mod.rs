@@ -10,6 +10,7 @@ mod kustomization_fields;
 mod kustomization_file;
 mod kustomize;
 mod merged_lists;
+mod references;
 mod remote;
 mod renderer;
 

@@ -14,13 +14,14 @@ use super::kustomize::Kustomize;
 use super::merged_lists;
 use super::remote::RemoteReference;
 use crate::cache::{Cache, hex};
+use crate::confinement::Confinement;
 use crate::error::{Error, Result};
 use crate::parallel::{BackgroundQueue, Semaphore};
 use crate::program::Scratch;
 use crate::tree::{Tree, join, join_secure};
 
 /// Part of each cache key. Change it when the same input renders differently.
-const CACHE_FORMAT: &str = "2";
+const CACHE_FORMAT: &str = "3";
 
 /// A waiting build keeps at most this many bytes of input files in memory.
 const MAX_BYTES_IN_MEMORY: usize = 1 << 20;
@@ -69,7 +70,7 @@ impl Build {
         }
         let kustomization = kustomization_file::generate(tree, &folder, spec)?;
         let decrypts = spec["decryption"]["provider"] == "sops";
-        let mut input = input_files::collect(tree, &folder, &kustomization, decrypts)?;
+        let mut input = input_files::collect(tree, &folder, &kustomization, decrypts, kustomize.tool.confinement)?;
         if input.needs_all {
             input.add_all(tree)?;
         }
@@ -150,7 +151,7 @@ impl Renderer {
         let manifests: Vec<String> = input.referenced().into_iter().filter(|path| !input.opaque.contains(path)).collect();
         let documents = match self.build_once(&key, &folder, &input) {
             // The input may lack a file that `input_files` did not find. Try again with all files.
-            Err(Error::Kustomize(message)) if !input.needs_all && is_missing_file(&message) => {
+            Err(Error::Kustomize(message)) if self.may_see_all_files() && !input.needs_all && is_missing_file(&message) => {
                 input.add_all(tree)?;
                 let key = cache_key(&self.kustomize, &folder, &input);
                 self.lookup(&key).map_or_else(|| self.build_once(&key, &folder, &input), Ok)
@@ -163,6 +164,10 @@ impl Renderer {
             (error, _) => error,
         })?;
         input.rendered(documents)
+    }
+
+    fn may_see_all_files(&self) -> bool {
+        self.kustomize.tool.confinement == Confinement::Landlock
     }
 
     /// Returns the output of a finished build. Does not wait for a running one: the caller may occupy the core that it needs.
@@ -206,7 +211,7 @@ impl Renderer {
             if input.needs_merged_lists {
                 scratch.write(&join(folder, merged_lists::FILE_NAME).unwrap_or_default(), merged_lists::CONTENT)?;
             }
-            let output = self.kustomize.build(scratch.path(), folder)?;
+            let output = self.kustomize.build(&scratch, folder)?;
             Ok((scratch, output))
         })?;
         let documents = Arc::new(document::parse(&output)?);

@@ -77,7 +77,7 @@ fn the_command_line_sets_values_that_exist_only_in_the_cluster() {
         "{}",
         without.err
     );
-    for (arguments, value) in [(["--set", "X=set"], "set"), (["--vars", "vars.yaml"], "from-file")] {
+    for (arguments, value) in [(["--set", "X=set"], "set"), (["--vars", "vars.yaml"], "placeholder-x")] {
         let built = repo.build(&arguments);
         assert_eq!(object(kustomization(&built, "one", "apps"), "ConfigMap", "a")["data"]["x"], value);
     }

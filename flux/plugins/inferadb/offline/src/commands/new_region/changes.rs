@@ -9,6 +9,7 @@ use similar::TextDiff;
 use super::error::RegionError;
 use crate::error::{Error, Result};
 use crate::program;
+use crate::tree::path_on_disk;
 
 /// New and edited files, by path in the repository.
 pub(super) struct Changes<'r> {
@@ -68,7 +69,7 @@ impl<'r> Changes<'r> {
         let new = self.new.iter().map(|(path, content)| (path, content.as_slice()));
         let edited = self.edited.iter().map(|(path, (_, content))| (path, content.as_bytes()));
         for (path, content) in new.chain(edited) {
-            let file = temporary.path().join("new").join(path);
+            let file = path_on_disk(&temporary.path().join("new"), path)?;
             let folder = file.parent().unwrap_or(temporary.path());
             std::fs::create_dir_all(folder).and_then(|()| std::fs::write(&file, content)).map_err(write_error(&file))?;
         }
@@ -84,7 +85,7 @@ impl<'r> Changes<'r> {
         let mut summary = Vec::new();
         let new = temporary.join("new");
         for path in self.topmost_new_paths() {
-            let target = self.root.join(&path);
+            let target = path_on_disk(self.root, &path)?;
             if target.symlink_metadata().is_ok() {
                 return Err(RegionError::Exists(format!("`{path}`")).into());
             }
@@ -93,7 +94,7 @@ impl<'r> Changes<'r> {
             summary.push(if files == 0 { format!("  new      {path}") } else { format!("  new      {path}/ ({files} files)") });
         }
         for (index, (path, (old, _))) in self.edited.iter().enumerate() {
-            let (target, edited) = (self.root.join(path), new.join(path));
+            let (target, edited) = (path_on_disk(self.root, path)?, new.join(path));
             let write_error = |source| Error::Write { path: target.clone(), source };
             if std::fs::read(&target).map_err(write_error)? != old.as_bytes() {
                 return Err(RegionError::Changed(target).into());

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::hcl::{HclFile, entries, string_entry};
 use crate::error::{Error, Result};
+use crate::tree::path_on_disk;
 
 pub(in crate::commands) const ENVIRONMENTS: &str = "terraform/environments";
 
@@ -20,7 +21,7 @@ pub(in crate::commands) fn environment_names(root: &Path) -> Vec<String> {
 
 /// Returns the names of the files in a folder that have an extension.
 pub(super) fn files_with_extension(root: &Path, folder: &str, extension: &str) -> Result<Vec<String>> {
-    let path = root.join(folder);
+    let path = path_on_disk(root, folder)?;
     let entries = std::fs::read_dir(&path).map_err(|source| Error::Read { path: path.clone(), source })?;
     let mut files: Vec<String> = entries
         .flatten()

@@ -9,6 +9,7 @@ use hcl_edit::structure::{Block, Body, Structure};
 
 use super::error::RegionError;
 use crate::error::{Error, Result};
+use crate::tree::path_on_disk;
 
 pub(super) struct HclFile {
     pub(super) path: String,
@@ -18,7 +19,7 @@ pub(super) struct HclFile {
 
 impl HclFile {
     pub(super) fn read(root: &Path, path: &str) -> Result<Self> {
-        let file = root.join(path);
+        let file = path_on_disk(root, path)?;
         let text = std::fs::read_to_string(&file).map_err(|source| Error::Read { path: file, source })?;
         Self::parse(path, text)
     }

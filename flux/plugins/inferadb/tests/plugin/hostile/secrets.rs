@@ -1,0 +1,52 @@
+//! The user's Secrets (`--vars`).
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::{CANARY, Machine, PLAIN, fleet};
+use crate::repo::{APPS, release};
+
+/// The rule: the output is the same for all values of a Secret, so it tells nothing about them.
+#[test]
+#[ignore = "needs kustomize and helm"]
+fn the_output_does_not_depend_on_the_values_of_secrets() {
+    let (machine, repo) = (Machine::new(), fleet());
+    let apps = format!("{APPS}  postBuild: {{substituteFrom: [{{kind: Secret, name: own}}]}}\n");
+    let uses = [
+        "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${TOKEN}\n  namespace: default\n",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: key, namespace: default}\ndata:\n  ${TOKEN^^}: a\n",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: slices}\ndata:\n  a${TOKEN:0:2}: ${ENCODED:2:3}\n",
+        "apiVersion: v1\nkind: ${ENCODED}\nmetadata: {name: kind, namespace: default}\n",
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: error}\ndata:\n  a: ${X:=*}${TOKEN}\n",
+        &APPS.replace("name: apps", "name: child").replace("./apps", "./${TOKEN}"),
+        &release(
+            "  valuesFrom: [{kind: Secret, name: values}, {kind: Secret, name: values, valuesKey: TOKEN, targetPath: token}]\n",
+        )
+        .replace("namespace: team", "namespace: flux-system"),
+    ];
+    for (index, text) in uses.iter().enumerate() {
+        repo.write(&format!("clusters/one/use{index}.yaml"), &apps.replace("apps", &format!("use{index}")));
+        repo.write(&format!("use{index}/object.yaml"), text);
+    }
+    repo.write("charts/web/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}");
+    repo.write(
+        "charts/web/templates/a.yaml",
+        &PLAIN.replace("plain", "'{{ .Values.token | b32enc }}-{{ .Values.db.password }}'"),
+    );
+    let vars = machine.path("vars.yaml").display().to_string();
+    let helm = crate::repo::helm();
+    for command in [&["build"][..], &["validate", "--strict"], &["graph"], &["diff", "HEAD", "--output", "markdown"]] {
+        let [one, other] = [CANARY, "another-value"].map(|value| {
+            let encoded = STANDARD.encode(value);
+            let data = format!("data: {{ENCODED: {encoded}}}\nstringData: {{TOKEN: {value}}}\n");
+            let file = format!("stringData: {{TOKEN: {value}, values.yaml: 'db: {{password: {value}}}'}}\n");
+            let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: own, namespace: flux-system}\n";
+            std::fs::write(&vars, format!("{secret}{data}---\n{}{file}", secret.replace("own", "values"))).unwrap();
+            let releases: &[&str] = if command == ["graph"] { &[] } else { &["--releases", "always", "--helm", &helm] };
+            let ran = repo.run(&[command, releases, &["--vars", &vars]].concat());
+            format!("{}{}", ran.out, ran.err)
+        });
+        assert_eq!(one, other, "{command:?}");
+        assert!(one.contains("use0") && (command != ["build"] || one.contains("-placeholder-password")), "{one}");
+    }
+}
