@@ -42,7 +42,9 @@ fn a_partial_clone_does_not_start_its_remote() {
     write_script(&repo.path().join(".git/remote"), &format!("echo >> {}", machine.path("ran").display()));
     let settings =
         [("protocol.ext.allow", "always"), ("remote.origin.url", "ext::.git/remote"), ("remote.origin.promisor", "true")];
-    settings.iter().for_each(|(key, value)| repo.git(&["config", key, value]));
+    for (key, value) in settings {
+        repo.git(&["config", key, value]);
+    }
     let ran = repo.run(&["diff", &"1".repeat(40)]);
     assert!(ran.code == 2 && !machine.path("ran").exists(), "{ran:?}");
 }
@@ -59,7 +61,9 @@ fn programs_get_none_of_the_users_tokens() {
         write_script(&machine.path(name), &body);
     };
     record("git", &git);
-    ["kustomize", "helm"].iter().for_each(|name| record(name, &test_support::program(name)));
+    for name in ["kustomize", "helm"] {
+        record(name, &test_support::program(name));
+    }
     for arguments in COMMANDS {
         repo.command(arguments).env("PATH", machine.path("")).env("KUSTOMIZE", "").env("GH_TOKEN", CANARY).output().unwrap();
     }
