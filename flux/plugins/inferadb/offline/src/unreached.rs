@@ -44,7 +44,9 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
     }
     // A folder of `--source` can be part of the repository too.
     let from_folders: Vec<&Object> = clusters.iter().flat_map(from_other_folders).collect();
-    unreached.retain(|one| !from_folders.iter().any(|built| built.name() == one.object.name() && path_of(built) == path_of(&one.object)));
+    unreached.retain(|one| {
+        !from_folders.iter().any(|built| built.name() == one.object.name() && path_of(built) == path_of(&one.object))
+    });
     // The files of what was not built are unknown, so its references are followed instead.
     let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
     while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {

@@ -14,7 +14,7 @@ use crate::created_objects::CreatedObjects;
 use crate::error::{Error, Result};
 use crate::object::Object;
 use crate::tree::Tree;
-use crate::{settings_file, yaml};
+use crate::{secret_values, settings_file, yaml};
 
 /// A value from a ConfigMap, a Secret, or a spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,6 +105,7 @@ impl ExternalValues {
             let path = file.display().to_string();
             external.add_file(&path, &text)?;
         }
+        external.objects.iter_mut().for_each(secret_values::hide);
         for assignment in assignments {
             let Some((name, value)) = assignment.split_once('=') else {
                 return Err(Error::Usage(format!("invalid `--set {assignment}`. Use the format NAME=VALUE.")));
@@ -138,7 +139,9 @@ impl ExternalValues {
     }
 
     fn add_file(&mut self, path: &str, text: &str) -> Result<()> {
-        for node in yaml::parse(text).map_err(|source| Error::Yaml { path: path.to_owned(), source })? {
+        // The parser's message can quote a value.
+        let invalid = |error: yaml::YamlError| Error::Usage(format!("{path}:{}: invalid YAML", error.line));
+        for node in yaml::parse(text).map_err(invalid)? {
             let value = node.to_json();
             if value["kind"].is_string() && value["metadata"].is_object() {
                 self.objects.push(Object(value));

@@ -1,6 +1,8 @@
 //! What a rule cannot see is a warning or is listed, and never turns other checks off.
 
-use super::manifests::{CLUSTER, STRICT, SYNC, sync, app, assert_any, assert_lines, config_map, fleet, git, kustomization, manifest, report};
+use super::manifests::{
+    CLUSTER, STRICT, SYNC, app, assert_any, assert_lines, config_map, fleet, git, kustomization, manifest, report, sync,
+};
 
 fn foreign(more: &str) -> String {
     git("crds", "other", "") + &kustomization("crds", "./crds", "GitRepository/crds", more)

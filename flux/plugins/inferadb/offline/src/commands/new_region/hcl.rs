@@ -9,6 +9,7 @@ use hcl_edit::structure::{Block, Body, Structure};
 
 use super::error::RegionError;
 use crate::error::{Error, Result};
+use crate::tree::path_on_disk;
 
 pub(super) struct HclFile {
     pub(super) path: String,
@@ -18,7 +19,7 @@ pub(super) struct HclFile {
 
 impl HclFile {
     pub(super) fn read(root: &Path, path: &str) -> Result<Self> {
-        let file = root.join(path);
+        let file = path_on_disk(root, path)?;
         let text = std::fs::read_to_string(&file).map_err(|source| Error::Read { path: file, source })?;
         Self::parse(path, text)
     }
@@ -40,12 +41,6 @@ impl HclFile {
     /// Returns the position of an element in the text.
     pub(super) fn span_of(&self, element: &impl Span) -> Result<Range<usize>> {
         element.span().filter(|span| self.text.get(span.clone()).is_some()).ok_or_else(|| self.missing("positions"))
-    }
-
-    /// Returns the text of an element.
-    pub(super) fn text_of(&self, element: &impl Span) -> Result<&str> {
-        let span = self.span_of(element)?;
-        Ok(self.text[span].trim())
     }
 
     /// Returns the value of an attribute if it is an object.
@@ -70,14 +65,16 @@ pub(super) fn label(block: &Block) -> Option<&str> {
     block.labels.first().map(hcl_edit::structure::BlockLabel::as_str)
 }
 
+/// Returns the name of an object's entry, unless it is computed.
+pub(super) fn key_name(key: &ObjectKey) -> Option<&str> {
+    match key {
+        ObjectKey::Ident(ident) => Some(ident.as_str()),
+        ObjectKey::Expression(expression) => expression.as_str(),
+    }
+}
+
 pub(super) fn entries(object: &Object) -> impl Iterator<Item = (&str, &Expression)> {
-    object.iter().filter_map(|(key, value)| {
-        let key = match key {
-            ObjectKey::Ident(ident) => ident.as_str(),
-            ObjectKey::Expression(expression) => expression.as_str()?,
-        };
-        Some((key, value.expr()))
-    })
+    object.iter().filter_map(|(key, value)| Some((key_name(key)?, value.expr())))
 }
 
 /// Returns the value of an object's entry if it is a string.
