@@ -26,7 +26,8 @@ pub(crate) struct CreatedObjects {
 enum Namespaces {
     /// A label selector.
     Selected(Value),
-    /// Those whose name matches a pattern in each of these lists. The lists are separated by commas, and an empty one matches all.
+    /// Those whose name matches a pattern in each of these lists. The lists are separated by commas, and an empty one matches
+    /// all.
     Matching([String; 2]),
 }
 

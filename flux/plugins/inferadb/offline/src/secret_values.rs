@@ -5,8 +5,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use crate::flux_version::PLACEHOLDER;
 use crate::object::Object;
+use crate::placeholder::PLACEHOLDER;
 use crate::yaml;
 
 /// Replaces the values if the object is a Secret.

@@ -24,8 +24,8 @@ pub(crate) struct RepositoryArgs {
 pub(crate) struct RenderArgs {
     #[command(flatten)]
     pub(crate) repository: RepositoryArgs,
-    /// YAML file with Secrets and other objects that are not in Git. The file can also set post-build variables, as `NAME: VALUE`.
-    /// To always read a file of the repository, add it to `vars` in `.flux-inferadb.yaml`
+    /// YAML file with Secrets and other objects that are not in Git. The file can also set post-build variables, as
+    /// `NAME: VALUE`. To always read a file of the repository, add it to `vars` in `.flux-inferadb.yaml`
     #[arg(long, value_name = "FILE", help_heading = "Build options")]
     pub(crate) vars: Vec<PathBuf>,
     /// Value of a post-build variable whose ConfigMap or Secret (`substituteFrom`) is not in Git

@@ -17,7 +17,8 @@ use crate::yaml;
 pub(crate) use copies::copy_source;
 pub(crate) use inputs::{MissingProviders, Providers, missing_providers};
 
-/// Returns the objects of a ResourceSet, each with its decoy. `decoy` is the same ResourceSet with other values for secrets, if it contains any.
+/// Returns the objects of a ResourceSet, each with its decoy. `decoy` is the same ResourceSet with other values for secrets, if
+/// it contains any.
 pub(crate) fn build(
     set: &Object,
     decoy: Option<&Value>,

@@ -1,7 +1,8 @@
 //! Checks the fields of Flux's own kinds against `flux_fields.txt`, so that typos are found without a download.
 //!
-//! The table is YAML, and has the `spec` of each kind. A field with `!` is required. Its type is a mapping of fields, `{KEY: TYPE}` for any keys,
-//! `[TYPE]`, `string`, `integer`, `boolean`, `duration`, `any`, `one of VALUES`, or `matches PATTERN`.
+//! The table is YAML, and has the `spec` of each kind. A field with `!` is required. Its type is a mapping of fields,
+//! `{KEY: TYPE}` for any keys, `[TYPE]`, `string`, `integer`, `boolean`, `duration`, `any`, `one of VALUES`, or
+//! `matches PATTERN`.
 
 use std::sync::LazyLock;
 
