@@ -36,12 +36,12 @@ pub(crate) fn require(sh: &Shell, names: &[&str]) -> Result<()> {
 
 /// Returns a program on `PATH`, but none in `.build/bin`.
 pub(crate) fn find(sh: &Shell, name: &str) -> Option<PathBuf> {
-    let own = sh.current_dir().join(".build/bin");
+    // Through a symbolic link, the folder has two paths.
+    let own = sh.current_dir().join(".build/bin").canonicalize().ok();
     let folders = sh.var_os("PATH")?;
-    let mut programs = std::env::split_paths(&folders).map(|folder| sh.current_dir().join(folder).join(name));
-    programs.find(|path| {
-        !path.starts_with(&own) && path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
-    })
+    let folders = std::env::split_paths(&folders).map(|folder| sh.current_dir().join(folder));
+    let mut programs = folders.filter(|folder| folder.canonicalize().ok() != own).map(|folder| folder.join(name));
+    programs.find(|path| path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0))
 }
 
 /// Returns a program on `PATH` if its version fits. `pinned` is the version that would be compiled.
