@@ -37,6 +37,7 @@ mod post_build;
 mod program;
 mod progress;
 mod re2;
+mod referenced_files;
 mod render;
 mod resource_set;
 mod schemas;

@@ -12,7 +12,7 @@ pub(crate) fn read(repository: &Tree) -> Result<Node> {
         return Ok(Node { line: 1, kind: Kind::Null });
     }
     let settings = yaml::parse_one(&repository.text(FILE)?).map_err(|source| Error::Yaml { path: FILE.to_owned(), source })?;
-    check_keys(&settings, &["strict", "skip-rules", "schemas"])?;
+    check_keys(&settings, &["strict", "skip-rules", "schemas", "data-kinds"])?;
     Ok(settings)
 }
 

@@ -1,14 +1,26 @@
 //! Replaces values that SOPS encrypted with placeholders. Only the cluster has the keys to decrypt them. Each placeholder has the
-//! type of the encrypted value.
+//! type of the encrypted value, and ends in a fingerprint of the ciphertext, so that what is built changes when the value does.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 
+use crate::cache::hex;
 use crate::yaml;
 
-/// Replaces an encrypted string.
+/// The start of what replaces an encrypted string.
 pub(crate) const PLACEHOLDER: &str = "sops-placeholder";
+
+/// The start of an encrypted value.
+pub(crate) const CIPHERTEXT: &str = "ENC[AES256_GCM,";
+
+/// Has the fingerprint of an object's encrypted numbers and booleans, whose placeholders cannot contain one.
+const ANNOTATION: &str = "inferadb.com/encrypted-values";
+
+fn placeholder(ciphertext: &str) -> String {
+    format!("{PLACEHOLDER}-{}", hex(&Sha256::digest(ciphertext)[..6]))
+}
 
 /// The format that SOPS encrypted a file in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +70,7 @@ pub(crate) fn mask_file(bytes: &[u8], format: Format) -> Option<Vec<u8>> {
         return None;
     }
     let masked = match format {
-        Format::Binary => PLACEHOLDER.to_owned(),
+        Format::Binary => placeholder(serde_json::from_str::<Value>(text).unwrap_or_default()["data"].as_str().unwrap_or(text)),
         Format::Json => {
             let mut value: Value = serde_json::from_str(text).ok()?;
             mask_document(&mut value, false);
@@ -66,10 +78,11 @@ pub(crate) fn mask_file(bytes: &[u8], format: Format) -> Option<Vec<u8>> {
         }
         Format::Yaml => {
             let mut documents: Vec<Value> = yaml::parse(text).ok()?.iter().map(yaml::Node::to_json).collect();
-            for value in &mut documents {
-                mask_document(value, false);
-            }
-            documents.iter().map(yaml::emit).collect::<Vec<_>>().join("---\n")
+            let mask = |value: &mut Value| {
+                let comment = mask_document(value, false).map(|fingerprint| format!("# {fingerprint}\n"));
+                yaml::emit(value) + &comment.unwrap_or_default()
+            };
+            documents.iter_mut().map(mask).collect::<Vec<_>>().join("---\n")
         }
         Format::Dotenv => mask_lines(text.lines().filter(|line| !line.starts_with("sops_"))),
         Format::Ini => mask_lines(text.lines().scan(false, |metadata, line| {
@@ -87,7 +100,7 @@ fn mask_lines<'l>(lines: impl Iterator<Item = &'l str>) -> String {
             Some((key, value)) if is_encrypted(value.trim()) => {
                 out.push_str(key);
                 out.push('=');
-                out.push_str(PLACEHOLDER);
+                out.push_str(&placeholder(value.trim()));
             }
             _ => out.push_str(line),
         }
@@ -97,7 +110,7 @@ fn mask_lines<'l>(lines: impl Iterator<Item = &'l str>) -> String {
 }
 
 fn is_encrypted(value: &str) -> bool {
-    value.starts_with("ENC[AES256_GCM,") && value.ends_with(']')
+    value.starts_with(CIPHERTEXT) && value.ends_with(']')
 }
 
 /// Returns whether an object contains the metadata of SOPS.
@@ -124,28 +137,44 @@ pub(crate) fn mask_object(object: &mut Value) {
     }
 }
 
-fn mask_document(value: &mut Value, is_secret: bool) {
-    if let Some(map) = value.as_object_mut() {
-        map.remove("sops");
-        for (key, value) in map {
-            mask_value(value, is_secret && key == "data");
+/// Returns the fingerprint of the encrypted numbers and booleans, if there are any and no annotation can hold it.
+fn mask_document(value: &mut Value, is_secret: bool) -> Option<String> {
+    let map = value.as_object_mut()?;
+    map.remove("sops");
+    let mut typed = String::new();
+    for (key, value) in &mut *map {
+        mask_value(value, is_secret && key == "data", &mut typed);
+    }
+    let fingerprint = (!typed.is_empty()).then(|| placeholder(&typed))?;
+    let is_object = map.contains_key("kind");
+    let metadata = map.get_mut("metadata").and_then(Value::as_object_mut).filter(|_| is_object);
+    match metadata.and_then(|metadata| metadata.entry("annotations").or_insert_with(|| json!({})).as_object_mut()) {
+        Some(annotations) => {
+            annotations.insert(ANNOTATION.to_owned(), json!(fingerprint));
+            None
         }
+        None => Some(fingerprint),
     }
 }
 
-fn mask_value(value: &mut Value, is_base64: bool) {
+/// Adds the ciphertexts of numbers and booleans to `typed`.
+fn mask_value(value: &mut Value, is_base64: bool, typed: &mut String) {
     match value {
         Value::String(text) if is_encrypted(text) => {
-            *value = match text.trim_end_matches(']').rsplit_once("type:").map(|(_, kind)| kind) {
+            let masked = match text.trim_end_matches(']').rsplit_once("type:").map(|(_, kind)| kind) {
                 Some("int") => json!(0),
                 Some("float") => json!(0.5),
                 Some("bool") => json!(false),
-                _ if is_base64 => json!(STANDARD.encode(PLACEHOLDER)),
-                _ => json!(PLACEHOLDER),
+                _ if is_base64 => json!(STANDARD.encode(placeholder(text))),
+                _ => json!(placeholder(text)),
             };
+            if !masked.is_string() {
+                typed.push_str(text);
+            }
+            *value = masked;
         }
-        Value::Array(items) => items.iter_mut().for_each(|item| mask_value(item, is_base64)),
-        Value::Object(map) => map.values_mut().for_each(|item| mask_value(item, is_base64)),
+        Value::Array(items) => items.iter_mut().for_each(|item| mask_value(item, is_base64, typed)),
+        Value::Object(map) => map.values_mut().for_each(|item| mask_value(item, is_base64, typed)),
         _ => {}
     }
 }
@@ -164,12 +193,13 @@ mod tests {
             "count": ENC.replace("str", "int"), "sops": {"mac": ENC},
         });
         mask_object(&mut secret);
-        let token = STANDARD.encode(PLACEHOLDER);
+        let token = STANDARD.encode(placeholder(ENC));
         assert_eq!(
             secret,
             json!({
-                "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "a"},
-                "data": {"token": token}, "stringData": {"user": PLACEHOLDER, "plain": "x"}, "count": 0,
+                "apiVersion": "v1", "kind": "Secret",
+                "metadata": {"name": "a", "annotations": {ANNOTATION: placeholder(&ENC.replace("str", "int"))}},
+                "data": {"token": token}, "stringData": {"user": placeholder(ENC), "plain": "x"}, "count": 0,
             })
         );
     }
@@ -177,12 +207,13 @@ mod tests {
     #[test]
     fn masks_files_of_each_format() {
         let read = |text: &str, format| mask_file(text.as_bytes(), format).map(|bytes| String::from_utf8(bytes).unwrap());
+        let masked = placeholder(ENC);
         let env = format!("A={ENC}\nB=plain\nsops_version=3\nsops_mac={ENC}\n");
-        assert_eq!(read(&env, Format::Dotenv), Some(format!("A={PLACEHOLDER}\nB=plain\n")));
+        assert_eq!(read(&env, Format::Dotenv), Some(format!("A={masked}\nB=plain\n")));
         let ini = format!("[a]\nb = {ENC}\n[sops]\nmac = {ENC}\n");
-        assert_eq!(read(&ini, Format::Ini), Some(format!("[a]\nb ={PLACEHOLDER}\n\n\n")));
+        assert_eq!(read(&ini, Format::Ini), Some(format!("[a]\nb ={masked}\n\n\n")));
         let yaml = format!("a:\n  b: {ENC}\nsops:\n  mac: {ENC}\n");
-        assert_eq!(read(&yaml, Format::Yaml), Some(format!("a:\n  b: {PLACEHOLDER}\n")));
+        assert_eq!(read(&yaml, Format::Yaml), Some(format!("a:\n  b: {masked}\n")));
         assert_eq!(read("a: b\n", Format::Yaml), None);
     }
 }

@@ -251,6 +251,13 @@ impl Sources {
         ))
     }
 
+    /// Whether a source that is not available here may contain files of this repository: another revision of it, or an artifact
+    /// that CI builds from it. Only a GitRepository with another URL certainly does not.
+    pub(crate) fn may_be_this_repository(&self, source: &str) -> bool {
+        let has_git_url = |source: &str| source.starts_with("GitRepository/") && self.spec(source).is_some();
+        self.has_own_url(source) || !has_git_url(source) || !has_git_url(&self.root_source)
+    }
+
     /// Whether a source is the same revision of the same repository as the root's.
     fn is_this_repository(&self, source: &str) -> bool {
         let (Some(one), Some(root)) = (self.specs.get(source), self.specs.get(&self.root_source)) else { return false };

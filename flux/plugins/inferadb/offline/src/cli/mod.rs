@@ -90,11 +90,11 @@ pub(crate) enum GraphOutput {
 /// Show what a change does to each cluster.
 ///
 /// Compares the objects that Flux applies before and after the change. Deleted objects come first, starting with those that hold
-/// data. Values of Secrets are masked. If a Kustomization fails to build in either revision, its objects are not compared.
-/// Network access that the change opens or closes is listed after the objects.
+/// data. Values of Secrets are masked. Changed files whose effect is unknown are listed as not compared. Network access that the
+/// change opens or closes is listed after the objects.
 ///
-/// Exit codes: 0 if all objects were compared, 1 if there are changes and `--exit-code` is set, 2 if a Kustomization fails to
-/// build or the command fails.
+/// Exit codes: 0 if everything was compared, 1 if there are changes and `--exit-code` is set, 2 if something was not compared or
+/// the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Compare the working tree with the main branch
@@ -134,6 +134,7 @@ pub struct DiffArgs {
 pub(crate) enum DiffOutput {
     Terminal,
     Markdown,
+    Json,
 }
 
 /// Check the objects of each cluster against a set of rules.

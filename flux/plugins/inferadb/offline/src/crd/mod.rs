@@ -19,5 +19,5 @@ mod validator;
 
 pub(crate) use definitions::{Definition, Definitions, Version};
 pub(crate) use list_types::find_duplicate_items;
-pub(crate) use rules::evaluate_rules;
+pub(crate) use rules::{evaluate_rules, evaluate_update};
 pub(crate) use schema::Schema;

@@ -37,6 +37,18 @@ const MAX_THREADS: usize = 4;
 
 /// Evaluates the rules for each object. Objects must include their defaults.
 pub(crate) fn evaluate_rules(objects: &[(&Schema, &Json)]) -> Vec<Evaluation> {
+    evaluate_all(objects, None)
+}
+
+/// Evaluates only the transition rules, which compare an object with its old version. Both must include their defaults. The
+/// messages contain no values.
+pub(crate) fn evaluate_update(schema: &Schema, old: &Json, new: &Json) -> Evaluation {
+    let mut has_transitions = false;
+    schema.visit_rules(&mut |rule| has_transitions |= rule.expression.contains("oldSelf"));
+    if has_transitions { evaluate_all(&[(schema, new)], Some(old)).pop().unwrap_or_default() } else { Evaluation::default() }
+}
+
+fn evaluate_all(objects: &[(&Schema, &Json)], old: Option<&Json>) -> Vec<Evaluation> {
     // A thread evaluates all objects with the same schema, so that it compiles each rule once.
     let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     for (position, (schema, _)) in objects.iter().enumerate() {
@@ -57,7 +69,7 @@ pub(crate) fn evaluate_rules(objects: &[(&Schema, &Json)]) -> Vec<Evaluation> {
                 let mut evaluator = Evaluator::new(engine, &budget);
                 for &position in group {
                     if let Some((schema, object)) = objects.get(position) {
-                        finished.push((position, evaluator.evaluate(schema, object)));
+                        finished.push((position, evaluator.evaluate(schema, object, old)));
                     }
                 }
             }
@@ -93,33 +105,36 @@ impl<'s> Evaluator<'s> {
         Evaluator { engine, budget, by_rule: HashMap::new(), by_expression: HashMap::new(), evaluation: Evaluation::default() }
     }
 
-    fn evaluate(&mut self, schema: &'s Schema, object: &Json) -> Evaluation {
-        self.visit(schema, object, &mut Vec::new());
+    fn evaluate(&mut self, schema: &'s Schema, object: &Json, old: Option<&Json>) -> Evaluation {
+        self.visit(schema, object, old, &mut Vec::new());
         std::mem::take(&mut self.evaluation)
     }
 
-    fn visit(&mut self, schema: &'s Schema, value: &Json, path: &mut Vec<PathSegment>) {
-        if value.is_null() || !schema.has_rules || !schema.is_accessible() {
+    /// `old` is the value before an update, which is null if there was none.
+    fn visit(&mut self, schema: &'s Schema, value: &Json, old: Option<&Json>, path: &mut Vec<PathSegment>) {
+        if value.is_null() || old.is_some_and(Json::is_null) || !schema.has_rules || !schema.is_accessible() {
             return;
         }
-        if !schema.rules.is_empty() {
-            self.evaluate_node(schema, value, path);
+        match old {
+            _ if schema.rules.is_empty() => {}
+            Some(old) => self.evaluate_transitions(schema, value, old, path),
+            None => self.evaluate_node(schema, value, path),
         }
         match value {
             Json::Object(map) => {
                 for (name, value) in map {
                     if let Some(schema) = schema.field(name) {
                         path.push(PathSegment::Key(name.clone()));
-                        self.visit(schema, value, path);
+                        self.visit(schema, value, old.map(|old| &old[name]), path);
                         path.pop();
                     }
                 }
             }
             Json::Array(items) => {
-                let Some(schema) = schema.items.as_deref() else { return };
+                let Some(item_schema) = schema.items.as_deref() else { return };
                 for (index, item) in items.iter().enumerate() {
                     path.push(PathSegment::Index(index));
-                    self.visit(schema, item, path);
+                    self.visit(item_schema, item, old.map(|old| old_item(schema, old, item)), path);
                     path.pop();
                 }
             }
@@ -156,10 +171,49 @@ impl<'s> Evaluator<'s> {
                 Outcome::Invalid => self.message(rule, &context, size),
                 Outcome::Error(reason) => format!("{reason} evaluating rule: {}", rule.message()),
             };
-            let segment = |part: &String| part.parse().map_or_else(|_| PathSegment::Key(part.clone()), PathSegment::Index);
-            let path = path.iter().cloned().chain(rule.field.iter().map(segment)).collect();
-            self.evaluation.violations.push((path, message));
+            self.add_violation(rule, path, message);
         }
+    }
+
+    fn evaluate_transitions(&mut self, schema: &'s Schema, value: &Json, old: &Json, path: &[PathSegment]) {
+        for rule in schema.rules.iter().filter(|rule| rule.expression.contains("oldSelf")) {
+            let words: String = rule.expression.split_whitespace().collect();
+            // The most common rule needs no engine, which cannot compare sets.
+            let is_valid = if matches!(words.as_str(), "self==oldSelf" | "oldSelf==self") {
+                Some(is_equal(schema, value, old))
+            } else {
+                self.evaluate_transition(schema, rule, [value, old], path.is_empty() || schema.embedded)
+            };
+            match is_valid {
+                Some(true) => {}
+                Some(false) => self.add_violation(rule, path, rule.message()),
+                None => _ = self.evaluation.unsupported.insert(rule.expression.trim().to_owned()),
+            }
+        }
+    }
+
+    /// Returns whether an update is valid, if that is known.
+    fn evaluate_transition(&mut self, schema: &'s Schema, rule: &'s Rule, [new, old]: [&Json; 2], is_root: bool) -> Option<bool> {
+        let program = self.program(schema, rule).filter(|program| self.is_within_budget(program, Size::of(new)))?;
+        let mut context = self.engine.context();
+        context.add_variable_from_value("self", to_cel(self.engine, schema, new, is_root).ok()?);
+        context.add_variable_from_value("oldSelf", to_cel(self.engine, schema, old, is_root).ok()?);
+        if rule.optional_old_self {
+            let optional = self.engine.compile("optional.of(oldSelf)")?.execute(&context).ok()?;
+            context.add_variable_from_value("oldSelf", optional);
+        }
+        match evaluate(&program, &context) {
+            Outcome::Valid => Some(true),
+            Outcome::Invalid => Some(false),
+            // The rule may need a field that a controller sets.
+            Outcome::Unsupported | Outcome::Error(_) => None,
+        }
+    }
+
+    fn add_violation(&mut self, rule: &Rule, path: &[PathSegment], message: String) {
+        let segment = |part: &String| part.parse().map_or_else(|_| PathSegment::Key(part.clone()), PathSegment::Index);
+        let path = path.iter().cloned().chain(rule.field.iter().map(segment)).collect();
+        self.evaluation.violations.push((path, message));
     }
 
     /// Subtracts the estimated cost of a rule from the budget. Returns `false` if the rule is too expensive.
@@ -190,6 +244,27 @@ impl<'s> Evaluator<'s> {
         let program = program.filter(|program| !may_compare_sets(program, schema));
         self.by_rule.insert(key, program.clone());
         program
+    }
+}
+
+/// Returns the old version of an item, or null. Only the items of a list of the type `map` have one.
+fn old_item<'j>(list: &Schema, old: &'j Json, item: &Json) -> &'j Json {
+    let ListType::Map(keys) = &list.list_type else { return &Json::Null };
+    old.as_array().into_iter().flatten().find(|old| keys.iter().all(|key| old[key] == item[key])).unwrap_or(&Json::Null)
+}
+
+/// Compares values like an API server, to which the order of a list of the types `set` or `map` does not matter.
+fn is_equal(schema: &Schema, one: &Json, other: &Json) -> bool {
+    let is_same = |schema: Option<&Schema>, one, other| schema.map_or(one == other, |schema| is_equal(schema, one, other));
+    match (one, other) {
+        (Json::Object(map), Json::Object(other_map)) if map.len() == other_map.len() => {
+            map.iter().all(|(key, value)| is_same(schema.field(key), value, &other[key]))
+        }
+        (Json::Array(items), Json::Array(others)) if items.len() == others.len() => match schema.list_type {
+            ListType::Atomic => items.iter().zip(others).all(|(one, other)| is_same(schema.items.as_deref(), one, other)),
+            _ => items.iter().all(|one| others.iter().any(|other| is_same(schema.items.as_deref(), one, other))),
+        },
+        _ => one == other,
     }
 }
 

@@ -65,6 +65,33 @@ pub(crate) fn chart_repository<'c>(cluster: &'c Cluster, release: &'c Object) ->
     }
 }
 
+/// Where a chart comes from, whatever its version.
+pub(crate) enum ChartOrigin {
+    /// A Helm repository or OCI registry, with the name of the chart.
+    Repository(String),
+    /// A folder or archive in a source, with the `valuesFiles` in that source.
+    Path { source: String, path: String, values_files: Vec<String> },
+}
+
+/// Returns where the chart of a release comes from, unless its `chartRef` does not exist.
+pub(crate) fn chart_origin(cluster: &Cluster, release: &Object) -> Option<ChartOrigin> {
+    let name = |path: &Value| Some(path.as_str()?.trim_end_matches('/').rsplit('/').next()?.to_owned());
+    Some(match definition(cluster, release).ok()? {
+        Definition::OciRepository(source) => ChartOrigin::Repository(name(&source.0["spec"]["url"])?),
+        Definition::HelmChart { spec, .. } if spec["sourceRef"]["kind"].as_str().is_none_or(|kind| kind == "HelmRepository") => {
+            ChartOrigin::Repository(name(&spec["chart"])?)
+        }
+        Definition::HelmChart { spec, namespace } => {
+            let files = spec["valuesFiles"].as_array().into_iter().flatten().chain([&spec["valuesFile"]]);
+            ChartOrigin::Path {
+                source: source_name(&spec["sourceRef"], namespace),
+                path: spec["chart"].as_str()?.to_owned(),
+                values_files: files.filter_map(Value::as_str).map(str::to_owned).collect(),
+            }
+        }
+    })
+}
+
 /// The object or field that defines a release's chart.
 enum Definition<'c> {
     /// The `spec` of a HelmChart.

@@ -205,7 +205,7 @@ fn built(rendered: ReleaseObjects, decoy: impl Fn(&Object) -> Option<Value>) -> 
 }
 
 /// Returns `spec.releaseName`, or the name that helm-controller generates.
-fn release_name(release: &Object) -> String {
+pub(crate) fn release_name(release: &Object) -> String {
     let spec = &release.0["spec"];
     let text = |field: &str| spec[field].as_str().filter(|text| !text.is_empty());
     let name = match (text("releaseName"), text("targetNamespace")) {
@@ -220,7 +220,7 @@ fn release_name(release: &Object) -> String {
     format!("{}-{}", name.get(..MAX_RELEASE_NAME - 13).unwrap_or(&name), &hash[..12])
 }
 
-fn release_namespace(release: &Object) -> String {
+pub(crate) fn release_namespace(release: &Object) -> String {
     let target = release.0["spec"]["targetNamespace"].as_str().filter(|namespace| !namespace.is_empty());
     target.unwrap_or(release.namespace()).to_owned()
 }

@@ -74,7 +74,7 @@ pub(crate) fn compose_values(
             set(&result, path, &value, is_literal).map_err(|reason| invalid(&format!("cannot set `{path}`: {reason}")))?;
             continue;
         }
-        if variable.value.trim() == sops::PLACEHOLDER {
+        if variable.value.trim().starts_with(sops::PLACEHOLDER) {
             return Err(Error::NotRendered(format!("key `{key}` of {kind} `{namespace}/{name}` is encrypted with SOPS")));
         }
         let parsed = yaml::parse_one(&variable.value).map_err(|error| {

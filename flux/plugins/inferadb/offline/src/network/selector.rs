@@ -54,6 +54,10 @@ impl Selector {
         let text = |value: &Value| value.as_str().map(str::to_owned).ok_or(INVALID);
         let mut requirements = Vec::new();
         for (key, value) in labels.as_object().into_iter().flatten() {
+            // Cilium adds `any:` to keys without a source while it iterates over a Go map, so either value can win.
+            if labels.get(format!("any:{key}")).is_some_and(|other| other != value) {
+                return Err(Problem::Unsupported("one label with and without `any:`"));
+            }
             requirements.push(Requirement { key: parse_key(key, prefix)?, values: [text(value)?].into(), is_negated: false });
         }
         for expression in items(&selector["matchExpressions"])? {

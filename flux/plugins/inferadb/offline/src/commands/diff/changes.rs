@@ -1,16 +1,20 @@
-//! The changes of a cluster, which `terminal` and `markdown` print.
+//! The result of a comparison, which `formats` prints.
 
-use crate::network::Report;
-use crate::object::ObjectId;
+use super::side::Key;
+use crate::network;
 
 /// A change of one object.
 pub(super) struct Change {
-    pub(super) id: ObjectId,
+    pub(super) key: Key,
     pub(super) kind: ChangeKind,
     /// The ID of what applies the object, or applied it before.
     pub(super) applier: String,
+    /// Why an object that is still in the repository is deleted, or why its change is rejected.
+    pub(super) cause: Option<String>,
     /// A unified diff. Empty for objects that are no longer applied.
     pub(super) diff: String,
+    /// The fields that change, with their masked values. Equal for the same change in clusters whose objects differ elsewhere.
+    pub(super) fields: String,
 }
 
 /// Kinds of changes, in the order in which they are printed. Some name the previous applier of the object.
@@ -20,13 +24,21 @@ pub(super) enum ChangeKind {
     DeletedWithData,
     /// Another Kustomization applies the object, but only after the previous one has deleted it with its data.
     MovedWithDataLoss(String),
+    /// Kubernetes deletes the claims of the pods that a StatefulSet loses.
+    ScaledDownWithDataLoss,
     /// Flux deletes the object, which may delete data.
     DeletedAtRisk,
+    /// Flux uninstalls the Helm release, and installs it again.
+    Reinstalled,
     /// Another Kustomization applies the object, but only after the previous one has deleted it, which may delete data.
     MovedAfterDeletion(String),
     /// Another Kustomization applies the object. The previous one may delete it first, and its data with it.
     MovedAtRisk(String),
     Deleted,
+    /// Flux deletes the object, which holds no data, and creates it again.
+    Recreated,
+    /// The API server refuses the update.
+    Rejected,
     /// Another Kustomization applies the object, but the previous one stays in the cluster and applies it too.
     Conflicting(String),
     /// The object is no longer applied, but stays in the cluster.
@@ -46,7 +58,11 @@ impl ChangeKind {
             ChangeKind::MovedWithDataLoss(_) => "moved with data loss",
             ChangeKind::DeletedAtRisk => "deleted, may lose data",
             ChangeKind::MovedAfterDeletion(_) | ChangeKind::MovedAtRisk(_) => "moved, may lose data",
+            ChangeKind::ScaledDownWithDataLoss => "scaled down with data loss",
+            ChangeKind::Reinstalled => "reinstalled, may lose data",
             ChangeKind::Deleted => "deleted",
+            ChangeKind::Recreated => "deleted and created again",
+            ChangeKind::Rejected => "rejected by the API server",
             ChangeKind::Conflicting(_) => "applied twice",
             ChangeKind::Orphaned | ChangeKind::OrphanedWithApplier => "orphaned",
             ChangeKind::Moved(_) => "moved",
@@ -56,25 +72,26 @@ impl ChangeKind {
     }
 
     pub(super) fn may_lose_data(&self) -> bool {
-        matches!(
-            self,
-            ChangeKind::DeletedWithData
-                | ChangeKind::MovedWithDataLoss(_)
-                | ChangeKind::DeletedAtRisk
-                | ChangeKind::MovedAfterDeletion(_)
-                | ChangeKind::MovedAtRisk(_)
-        )
+        *self < ChangeKind::Deleted
+    }
+
+    pub(super) fn deletes(&self) -> bool {
+        *self <= ChangeKind::Recreated
     }
 }
 
 impl Change {
-    /// Names the appliers of the object and says what they do. `format_name` formats their names.
-    pub(super) fn details(&self, format_name: impl Fn(&str) -> String) -> String {
+    /// Names the appliers of the object and says what they do. `format_name` formats their names, and `format_text` the cause.
+    pub(super) fn details(&self, format_name: impl Fn(&str) -> String, format_text: impl Fn(&str) -> String) -> String {
         let applier = format_name(&self.applier);
-        match &self.kind {
+        let details = match &self.kind {
             ChangeKind::DeletedWithData
+            | ChangeKind::ScaledDownWithDataLoss
             | ChangeKind::DeletedAtRisk
+            | ChangeKind::Reinstalled
             | ChangeKind::Deleted
+            | ChangeKind::Recreated
+            | ChangeKind::Rejected
             | ChangeKind::Created
             | ChangeKind::Updated => applier,
             ChangeKind::Moved(from) => format!("from {} to {applier}", format_name(from)),
@@ -93,43 +110,46 @@ impl Change {
             ChangeKind::OrphanedWithApplier => {
                 format!("{applier} is removed from Git, but keeps running in the cluster and applying this object")
             }
+        };
+        match &self.cause {
+            Some(cause) => format!("{details}; {}", format_text(cause)),
+            None => details,
         }
     }
 }
 
-/// A Kustomization, ResourceSet or Helm release whose objects are not known on one side, so that they cannot be compared.
+/// Something whose objects are not known, although they may change.
+pub(super) struct NotCompared {
+    /// Such as `KIND NAMESPACE/NAME`.
+    pub(super) subject: String,
+    /// Continues the sentence that `subject` starts.
+    pub(super) problem: String,
+    /// The cause and the next step.
+    pub(super) reason: String,
+    /// The revisions in which the build fails.
+    pub(super) failure: Option<Failure>,
+    /// The number of its objects that are known in one revision only.
+    pub(super) objects: usize,
+    /// The files and objects that it reads and that changed.
+    pub(super) inputs: Vec<String>,
+}
+
 pub(super) struct Failure {
-    /// `KIND NAMESPACE/NAME`.
-    pub(super) applier: String,
-    pub(super) is_release: bool,
-    /// Whether nothing is wrong with it, except that the plugin downloads nothing.
-    pub(super) needs_remote_files: bool,
     /// `the old revision`, `the new revision`, or `both revisions`.
     pub(super) side: &'static str,
     pub(super) error: String,
-    /// The number of its objects on the other side.
-    pub(super) objects: usize,
 }
 
-impl Failure {
-    /// Says what is not compared, without the name of the applier.
+impl NotCompared {
+    /// Says what is not compared, without the subject.
     pub(super) fn describe(&self) -> String {
-        let side = self.side;
-        let problem = match (self.is_release, self.needs_remote_files) {
-            (true, _) => format!("is not rendered in {side}"),
-            (false, true) => format!("needs remote files in {side}, so it cannot be compared"),
-            (false, false) => format!("fails to build in {side}"),
-        };
+        let problem = &self.problem;
         match self.objects {
-            0 => problem,
+            0 if self.inputs.is_empty() => problem.clone(),
+            0 => format!("{problem}; its changes are not compared"),
             1 => format!("{problem}; 1 object is not compared"),
             objects => format!("{problem}; {objects} objects are not compared"),
         }
-    }
-
-    /// Returns the error without the name of the applier.
-    pub(super) fn reason(&self) -> &str {
-        self.error.strip_prefix(&self.applier).unwrap_or(&self.error).trim_start_matches([':', ' '])
     }
 }
 
@@ -141,17 +161,55 @@ pub(super) struct ImageChange {
 }
 
 /// All changes of a cluster.
+#[derive(Default)]
 pub(super) struct ClusterChanges {
     pub(super) name: String,
     pub(super) objects: Vec<Change>,
-    pub(super) failures: Vec<Failure>,
+    pub(super) not_compared: Vec<NotCompared>,
     pub(super) images: Vec<ImageChange>,
-    pub(super) network: Report,
+    pub(super) network: network::Report,
+    /// Changes that are not those of one object.
     pub(super) notes: Vec<String>,
 }
 
 impl ClusterChanges {
     pub(super) fn is_empty(&self) -> bool {
-        self.objects.is_empty() && self.failures.is_empty() && self.notes.is_empty()
+        self.objects.is_empty() && self.not_compared.is_empty() && self.notes.is_empty()
+    }
+}
+
+/// A remark about the whole repository.
+pub(super) struct Note {
+    pub(super) text: &'static str,
+    /// The files or objects that it is about.
+    pub(super) items: Vec<String>,
+}
+
+/// All changes of a repository.
+pub(super) struct Report {
+    /// Includes those without changes.
+    pub(super) clusters: Vec<ClusterChanges>,
+    /// Whether the repository has no other clusters.
+    pub(super) has_all_clusters: bool,
+    /// What belongs to no cluster.
+    pub(super) not_compared: Vec<NotCompared>,
+    pub(super) notes: Vec<Note>,
+}
+
+impl Report {
+    /// Whether the effect of each changed file is known.
+    pub(super) fn is_complete(&self) -> bool {
+        self.not_compared.is_empty() && self.clusters.iter().all(|cluster| cluster.not_compared.is_empty())
+    }
+
+    pub(super) fn changed_clusters(&self) -> impl Iterator<Item = &ClusterChanges> {
+        self.clusters.iter().filter(|cluster| !cluster.is_empty())
+    }
+
+    /// Returns the verdict if no cluster changes. Only a report that is empty says "No changes".
+    pub(super) fn all_clear(&self) -> Option<String> {
+        let what = if self.notes.is_empty() { "No changes" } else { "No objects change" };
+        let clusters = if self.has_all_clusters { "any cluster" } else { "the selected clusters" };
+        (self.is_complete() && self.changed_clusters().next().is_none()).then(|| format!("{what} in {clusters}."))
     }
 }

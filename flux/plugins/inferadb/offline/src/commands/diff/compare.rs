@@ -2,196 +2,188 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
-use similar::TextDiff;
-
-use super::changes::{Change, ChangeKind, ClusterChanges, Failure};
+use super::changes::{Change, ChangeKind, ClusterChanges, Failure, NotCompared};
+use super::deletions::{Deletions, DataKinds, Verdict, Verdicts};
 use super::ignored_metadata::IgnoredMetadata;
 use super::images::image_changes;
-use super::mask::mask_secrets;
+use super::inputs::Inputs;
 use super::network::access_changes;
-use super::pruning::{self, DataLoss, Fate, fate};
-use super::side::{AppliedObject, Side};
-use crate::fleet::{Applier, Cluster};
-use crate::network::{Detail, Report};
-use crate::object::ObjectId;
-use crate::yaml;
+use super::object_diff::{self, ObjectDiff};
+use super::rejections::Rejections;
+use super::side::{AppliedObject, Key, Side};
+use crate::fleet::{Applier, title_of};
+use crate::network::Detail;
 
 const OLD: &str = "the old revision";
 const NEW: &str = "the new revision";
 
-pub(super) fn compare(
-    name: &str,
-    old: Option<&Cluster>,
-    new: Option<&Cluster>,
-    ignored: &IgnoredMetadata,
-    detail: Detail,
-) -> ClusterChanges {
-    let mut changes = ClusterChanges {
-        name: name.to_owned(),
-        objects: Vec::new(),
-        failures: Vec::new(),
-        images: Vec::new(),
-        network: Report::default(),
-        notes: Vec::new(),
-    };
-    if new.is_none() {
-        changes.notes.push(
-            "the change removes this cluster's folder. Flux can no longer sync the cluster, but deletes no objects".to_owned(),
-        );
-        return changes;
-    }
-    let comparison = Comparison { before: Side::new(old), after: Side::new(new), ignored };
-    comparison.compare_objects(&mut changes);
-    comparison.add_notes(&mut changes);
-    changes.objects.sort_by(|one, other| (&one.kind, &one.id).cmp(&(&other.kind, &other.id)));
-    changes.images = image_changes(&comparison.before, &comparison.after);
-    changes.network = access_changes(&comparison.before, &comparison.after, &changes, detail);
-    changes
+/// What is the same for all clusters.
+pub(super) struct Rules {
+    pub(super) ignored: IgnoredMetadata,
+    pub(super) data: DataKinds,
+    pub(super) rejections: Rejections,
+    pub(super) detail: Detail,
 }
 
-struct Comparison<'c> {
-    before: Side<'c>,
-    after: Side<'c>,
-    ignored: &'c IgnoredMetadata,
+pub(super) struct Comparison<'c> {
+    pub(super) before: Side<'c>,
+    pub(super) after: Side<'c>,
+    pub(super) rules: &'c Rules,
+}
+
+/// What happens to the objects of a cluster.
+#[derive(Default)]
+struct Outcome<'c> {
+    verdicts: Verdicts,
+    /// By applier and side on which it fails: the number of its objects on the other side, which cannot be compared.
+    failures: BTreeMap<(&'c str, &'static str), usize>,
+    /// The IDs of suspended appliers whose objects differ.
+    suspended: BTreeSet<String>,
 }
 
 impl Comparison<'_> {
-    fn compare_objects(&self, changes: &mut ClusterChanges) {
+    pub(super) fn run(&self, name: &str, inputs: &mut Inputs<'_>) -> ClusterChanges {
         let (before, after) = (&self.before, &self.after);
+        let mut changes = ClusterChanges { name: name.to_owned(), ..ClusterChanges::default() };
+        if after.cluster.is_none() {
+            changes.notes.push(
+                "the change removes this cluster's folder. Flux can no longer sync the cluster, but deletes no objects".to_owned(),
+            );
+        } else {
+            let Outcome { verdicts, failures, suspended } = self.predict();
+            self.add_changes(verdicts, &mut changes);
+            for ((id, side), objects) in failures {
+                let appliers = if side == OLD { &before.appliers } else { &after.appliers };
+                if let Some(applier) = appliers.get(id) {
+                    add_failure(&mut changes, applier, side, objects);
+                }
+            }
+            changes.notes.extend(suspended.iter().map(|id| format!("{} is suspended, so its changes are not applied", title_of(id))));
+            self.add_conflicts(&mut changes);
+            changes.images = image_changes(before, after);
+        }
+        inputs.account(before, after, &mut changes);
+        changes.network = access_changes(before, after, &changes, self.rules.detail);
+        changes
+    }
+
+    fn predict(&self) -> Outcome<'_> {
+        let (before, after) = (&self.before, &self.after);
+        let deletions = Deletions { before, after, data: &self.rules.data };
         let (failed_before, failed_after) = (before.failed_appliers(after), after.failed_appliers(before));
-        // By applier and side: the number of its objects on the other side, which cannot be compared.
-        let mut failures: BTreeMap<(&str, &'static str), usize> = BTreeMap::new();
-        // A release that is skipped on both sides is not a failure.
+        let mut outcome = Outcome::default();
+        // What is only skipped matters if its inputs change, which `inputs` finds out.
         let has_failed =
             |side: &Side<'_>, id: &&&str| side.appliers.get(**id).is_some_and(|one| one.outcome.is_err() && !one.is_skipped());
-        failures.extend(failed_before.iter().filter(|id| has_failed(before, id)).map(|id| ((*id, OLD), 0)));
-        failures.extend(failed_after.iter().filter(|id| has_failed(after, id)).map(|id| ((*id, NEW), 0)));
-        let ids: BTreeSet<&ObjectId> = before.objects.keys().chain(after.objects.keys()).collect();
-        for id in ids {
-            match (before.objects.get(id), after.objects.get(id)) {
-                (Some(old), None) => match before.find_in_ancestors(old.applier, &failed_after) {
-                    Some(failed) => *failures.entry((failed, NEW)).or_default() += 1,
-                    None => changes.objects.extend(self.removal(id, *old)),
-                },
-                (None, Some(new)) => match after.find_in_ancestors(new.applier, &failed_before) {
-                    Some(failed) => *failures.entry((failed, OLD)).or_default() += 1,
-                    None if after.is_suspended(new.applier) => {}
-                    None => changes.objects.extend(self.change(id, ChangeKind::Created, None, Some(*new))),
-                },
-                (Some(old), Some(new)) if !after.is_suspended(new.applier) => {
-                    let applies_still = |appliers: &Vec<&Applier>| appliers.iter().any(|one| one.id() == old.applier.id());
-                    let has_same_applier =
-                        old.applier.id() == new.applier.id() || after.conflicts.get(id).is_some_and(applies_still);
-                    let kind = if has_same_applier { ChangeKind::Updated } else { self.move_kind(id, *old, *new) };
-                    changes.objects.extend(self.change(id, kind, Some(*old), Some(*new)));
-                }
-                // The new applier is suspended and applies nothing, but the old one prunes the object.
-                (Some(old), Some(new)) if old.applier.id() != new.applier.id() => {
-                    changes.objects.extend(self.removal(id, *old));
-                }
-                _ => {}
+        outcome.failures.extend(failed_before.iter().filter(|id| has_failed(before, id)).map(|id| ((*id, OLD), 0)));
+        outcome.failures.extend(failed_after.iter().filter(|id| has_failed(after, id)).map(|id| ((*id, NEW), 0)));
+        for key in before.objects.keys().chain(after.objects.keys()).collect::<BTreeSet<_>>() {
+            let (old, new) = (before.objects.get(key).copied(), after.objects.get(key).copied());
+            let failed = match (old, new) {
+                (Some(old), None) => before.find_in_ancestors(old.applier, &failed_after).map(|id| (id, NEW)),
+                (None, Some(new)) => after.find_in_ancestors(new.applier, &failed_before).map(|id| (id, OLD)),
+                _ => None,
+            };
+            if let Some(failed) = failed {
+                *outcome.failures.entry(failed).or_default() += 1;
+                continue;
             }
-        }
-        for ((id, side), objects) in failures {
-            let appliers = if side == OLD { &before.appliers } else { &after.appliers };
-            if let Some(applier) = appliers.get(id) {
-                add_failure(changes, applier, side, objects);
+            let suspended = new.filter(|new| after.is_suspended(new.applier));
+            if let Some(new) = suspended.filter(|new| old.is_none_or(|old| old.object != new.object)) {
+                outcome.suspended.insert(new.applier.id());
             }
+            let verdict = match (old, new) {
+                (Some(old), None) => Some(deletions.of_removal(old)),
+                // The new applier applies nothing, but another one may prune the object.
+                (Some(old), Some(new)) if suspended.is_some() => {
+                    (old.applier.id() != new.applier.id()).then(|| deletions.of_removal(old))
+                }
+                (Some(old), Some(new)) => self.predict_update(&deletions, key, old, new),
+                (None, _) => suspended.is_none().then(|| ChangeKind::Created.into()),
+            };
+            outcome.verdicts.extend(verdict.map(|verdict| (key.clone(), verdict)));
         }
+        deletions.add_consequences(&mut outcome.verdicts);
+        outcome
     }
 
-    fn add_notes(&self, changes: &mut ClusterChanges) {
+    /// Predicts what happens to an object that is applied on both sides.
+    fn predict_update(&self, deletions: &Deletions<'_>, key: &Key, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Option<Verdict> {
+        let has_moved = self.after.version_of(key, &old.applier.id()).is_none();
+        let moved = has_moved.then(|| deletions.of_move(old, new));
+        let update = match self.rules.rejections.find(&self.after, old, new) {
+            Some(rejection) => Some(deletions.of_rejection(old, new, &rejection)),
+            None => deletions.of_update(old, new),
+        };
+        let changed = (old.object != new.object).then(|| ChangeKind::Updated.into());
+        // The worst one counts.
+        [moved, update, changed].into_iter().flatten().min_by(|one, other| one.kind.cmp(&other.kind))
+    }
+
+    fn add_changes(&self, verdicts: Verdicts, changes: &mut ClusterChanges) {
         let (before, after) = (&self.before, &self.after);
-        for (id, applier) in after.appliers.iter().filter(|(_, applier)| applier.is_suspended()) {
-            if before.appliers.contains_key(id) && applier.outcome.is_ok() {
-                changes.notes.push(format!("{} is suspended, so its changes are not applied", applier.title()));
+        let mut all = Vec::new();
+        for (key, verdict) in verdicts {
+            let new = after.objects.get(&key).copied().filter(|new| !after.is_suspended(new.applier));
+            all.push((before.objects.get(&key).copied(), new, key, verdict));
+        }
+        // If several appliers contain an object, each version counts.
+        for (key, duplicate) in before.duplicates.iter().chain(&after.duplicates) {
+            let applier = duplicate.applier.id();
+            let (Some(old), Some(new)) = (before.version_of(key, &applier), after.version_of(key, &applier)) else { continue };
+            let is_new = |one: &Option<AppliedObject<'_>>| one.is_some_and(|one| std::ptr::eq(one.object, new.object));
+            if old.object != new.object && !all.iter().any(|(_, one, ..)| is_new(one)) {
+                all.push((Some(old), Some(new), key.clone(), ChangeKind::Updated.into()));
             }
         }
-        for (id, appliers) in after.conflicts.iter().filter(|(id, _)| !before.conflicts.contains_key(*id)) {
-            let appliers: Vec<String> = appliers.iter().map(|applier| applier.title()).collect();
-            changes.notes.push(format!("{id} is applied by {}, which overwrite each other", appliers.join(" and ")));
+        let mut ignored = 0;
+        for (old, new, key, Verdict { kind, cause }) in all {
+            let ObjectDiff { is_changed, unified, fields } =
+                new.map(|new| object_diff::compare(old, new, &self.rules.ignored)).unwrap_or_default();
+            if kind == ChangeKind::Updated && !is_changed {
+                ignored += 1;
+                continue;
+            }
+            let applier = new.or(old).map(|applied| applied.applier.id()).unwrap_or_default();
+            changes.objects.push(Change { key, kind, applier, cause, diff: unified, fields });
+        }
+        changes.objects.sort_by(|one, other| (&one.kind, &one.key).cmp(&(&other.kind, &other.key)));
+        if ignored > 0 {
+            let objects = if ignored == 1 { "1 object changes".to_owned() } else { format!("{ignored} objects change") };
+            changes.notes.push(format!("{objects} only in ignored labels or annotations. To see them, pass --strip ''"));
         }
     }
 
-    /// Describes an object that is no longer applied.
-    fn removal(&self, id: &ObjectId, old: AppliedObject<'_>) -> Option<Change> {
-        let kind = match fate(id, old, &self.before, &self.after) {
-            Fate::Deleted => match pruning::data_loss(id, old.object) {
-                DataLoss::Certain => ChangeKind::DeletedWithData,
-                DataLoss::Possible => ChangeKind::DeletedAtRisk,
-                DataLoss::None => ChangeKind::Deleted,
-            },
-            Fate::Orphaned => ChangeKind::Orphaned,
-            Fate::OrphanedWithApplier => ChangeKind::OrphanedWithApplier,
-        };
-        self.change(id, kind, Some(old), None)
-    }
-
-    /// Returns what happens to an object that another Kustomization applies now. Flux labels an object with its Kustomization,
-    /// and a Kustomization only prunes objects with its own label. So the object survives if the new one applies it first.
-    fn move_kind(&self, id: &ObjectId, old: AppliedObject<'_>, new: AppliedObject<'_>) -> ChangeKind {
-        let from = old.applier.id();
-        match fate(id, old, &self.before, &self.after) {
-            Fate::OrphanedWithApplier => ChangeKind::Conflicting(from),
-            Fate::Deleted if pruning::data_loss(id, old.object) != DataLoss::None => {
-                match pruning::reconciled_first(old.applier, new.applier, &self.after) {
-                    Some(first) if first != from => ChangeKind::Moved(from),
-                    Some(_) if pruning::data_loss(id, old.object) == DataLoss::Certain => ChangeKind::MovedWithDataLoss(from),
-                    Some(_) => ChangeKind::MovedAfterDeletion(from),
-                    None => ChangeKind::MovedAtRisk(from),
-                }
+    fn add_conflicts(&self, changes: &mut ClusterChanges) {
+        let (before, after) = (&self.before, &self.after);
+        let titles = |appliers: &[&Applier]| appliers.iter().map(|applier| applier.title()).collect::<Vec<_>>().join(" and ");
+        for (id, appliers) in &after.conflicts {
+            if before.conflicts.get(id).is_none_or(|old| titles(old) != titles(appliers)) {
+                changes.notes.push(format!("{id} is applied by {}, which overwrite each other", titles(appliers)));
             }
-            _ => ChangeKind::Moved(from),
         }
-    }
-
-    /// Returns a change, unless the object only differs in ignored metadata.
-    fn change(
-        &self,
-        id: &ObjectId,
-        kind: ChangeKind,
-        old: Option<AppliedObject<'_>>,
-        new: Option<AppliedObject<'_>>,
-    ) -> Option<Change> {
-        let strip = |applied: AppliedObject<'_>| {
-            let (mut object, mut decoy) = (applied.object.clone(), applied.decoy.cloned());
-            self.ignored.remove_from(&mut object.0);
-            if let Some(decoy) = &mut decoy {
-                self.ignored.remove_from(decoy);
+        for (id, appliers) in before.conflicts.iter().filter(|(id, _)| !after.conflicts.contains_key(*id)) {
+            if changes.not_compared.is_empty() && !changes.objects.iter().any(|change| change.key.id == *id) {
+                changes.notes.push(format!("{id} is no longer applied by both {}", titles(appliers)));
             }
-            (object, decoy)
-        };
-        let (before, after) = (old.map(strip), new.map(strip));
-        if kind == ChangeKind::Updated && before.as_ref().map(|(object, _)| object) == after.as_ref().map(|(object, _)| object) {
-            return None;
         }
-        let (before, after) = mask_secrets(
-            before.as_ref().map(|(object, decoy)| (object, decoy.as_ref())),
-            after.as_ref().map(|(object, decoy)| (object, decoy.as_ref())),
-        );
-        let diff = if new.is_none() { String::new() } else { unified_diff(&before, &after) };
-        let applier = new.or(old).map(|applied| applied.applier.id()).unwrap_or_default();
-        Some(Change { id: id.clone(), kind, applier, diff })
     }
 }
 
 /// Adds a failure. One with the same error on both sides is added once.
-fn add_failure(changes: &mut ClusterChanges, applier: &Applier, side: &'static str, objects: usize) {
-    let (title, error) =
-        (applier.title(), applier.failure().or_else(|| applier.gaps().first().map(ToString::to_string)).unwrap_or_default());
-    if let Some(last) = changes.failures.last_mut().filter(|last| last.applier == title && last.error == error) {
-        last.side = "both revisions";
-        last.objects += objects;
-    } else {
-        let needs_remote_files = applier.outcome.is_ok() || applier.is_skipped();
-        let is_release = applier.is_release();
-        changes.failures.push(Failure { applier: title, is_release, needs_remote_files, side, error, objects });
+fn add_failure(changes: &mut ClusterChanges, applier: &Applier, mut side: &'static str, mut objects: usize) {
+    let subject = applier.title();
+    let error = applier.failure().or_else(|| applier.gaps().first().map(ToString::to_string)).unwrap_or_default();
+    let is_same = |last: &mut NotCompared| last.subject == subject && last.failure.as_ref().is_some_and(|one| one.error == error);
+    if let Some(last) = changes.not_compared.pop_if(is_same) {
+        (side, objects) = ("both revisions", objects + last.objects);
     }
-}
-
-fn unified_diff(old: &Value, new: &Value) -> String {
-    let text = |value: &Value| if value.is_null() { String::new() } else { yaml::emit(value) };
-    let (old, new) = (text(old), text(new));
-    TextDiff::from_lines(&old, &new).unified_diff().context_radius(3).to_string()
+    let problem = match &applier.outcome {
+        _ if applier.is_release() => format!("is not rendered in {side}"),
+        Err(_) if !applier.is_skipped() => format!("fails to build in {side}"),
+        _ => format!("needs remote files in {side}, so it cannot be compared"),
+    };
+    let reason = error.strip_prefix(&subject).unwrap_or(&error).trim_start_matches([':', ' ']).to_owned();
+    let failure = Some(Failure { side, error });
+    changes.not_compared.push(NotCompared { subject, problem, reason, failure, objects, inputs: Vec::new() });
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::decoys::MASK;
 use crate::object::Object;
+use crate::sops;
 
 /// An object, with its decoy: the same object with other values for secrets. What differs in the decoy comes from a secret.
 type WithDecoy<'o> = (&'o Object, Option<&'o Value>);
@@ -24,6 +25,7 @@ pub(super) fn mask_secrets(old: Option<WithDecoy<'_>>, new: Option<WithDecoy<'_>
                 }
             }
         }
+        mask_encrypted(&mut value, other, label);
         value
     };
     (mask(old, "before", new), mask(new, "after", old))
@@ -45,6 +47,24 @@ fn mask_differences(value: &mut Value, decoy: &Value, other: Option<&Value>, lab
             }
         }
         (item, decoy) if *item != *decoy => mask_all(item, other, label),
+        _ => {}
+    }
+}
+
+/// Masks the placeholders of values that SOPS encrypted.
+fn mask_encrypted(value: &mut Value, other: Option<&Value>, label: &str) {
+    match value {
+        Value::Object(map) => {
+            for (key, item) in map {
+                mask_encrypted(item, other.map(|other| &other[key.as_str()]), label);
+            }
+        }
+        Value::Array(items) => {
+            for (index, item) in items.iter_mut().enumerate() {
+                mask_encrypted(item, other.map(|other| &other[index]), label);
+            }
+        }
+        Value::String(text) if text.starts_with(sops::PLACEHOLDER) => mask_all(value, other, label),
         _ => {}
     }
 }

@@ -1,36 +1,44 @@
 //! `diff`: shows what a change does to each cluster.
 //!
-//! `compare` finds the changes between the two sides of a cluster, and `terminal` and `markdown` print them.
+//! `compare` finds the changes between the two sides of a cluster, with `deletions` and `rejections` for what Flux and the API
+//! server make of them. `inputs` accounts for each changed file whose effect they do not show. `formats` prints the result.
 
 mod changes;
 mod compare;
+mod deletions;
+mod formats;
 mod ignored_metadata;
 mod images;
-mod markdown;
+mod inputs;
 mod mask;
 mod network;
-mod pruning;
+mod object_diff;
+mod rejections;
 mod side;
-mod terminal;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Stdio;
 
 use super::fleet_builder::{BuiltFleet, FleetBuilder, print_skipped};
 use super::{Status, releases};
-use crate::cli::{DiffArgs, DiffOutput, RenderReleases};
-use crate::clusters::UnbuiltCluster;
+use crate::cli::{DiffArgs, RenderReleases};
+use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::escape::escape_line;
 use crate::fleet::Cluster;
 use crate::network::Detail;
-use crate::output::{has_colors, print, print_error, print_warning};
+use crate::output::{print, print_error, print_note, print_warning};
 use crate::program::git;
 use crate::schemas::SchemaFolder;
 use crate::tree::Tree;
-use changes::ClusterChanges;
+use changes::Report;
+use compare::{Comparison, Rules};
+use deletions::DataKinds;
 use ignored_metadata::IgnoredMetadata;
+use inputs::Inputs;
+use rejections::Rejections;
+use side::{Revision, Side};
 
 pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
@@ -45,6 +53,14 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
         return Err(builder.no_clusters(&new_tree));
     }
     let (old_clusters, new_clusters) = select(old_clusters, new_clusters, &args.clusters)?;
+    let is_selection = !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
+    let has_all_clusters = !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
+    let rules = Rules {
+        ignored: IgnoredMetadata::new(&args.strip),
+        data: DataKinds::read(&old_tree, &new_tree)?,
+        rejections: Rejections::new(&new_tree, args.releases.kube_version.as_deref()),
+        detail: if args.connections { Detail::EachConnection } else { Detail::Summary },
+    };
     // A cluster may exist on one side only.
     let build = |tree: &Tree, clusters: &[UnbuiltCluster]| -> Result<Option<BuiltFleet<()>>> {
         let build = || builder.build_with(tree, clusters, releases.as_ref(), |_| ());
@@ -61,25 +77,56 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     if old.iter().chain(&new).all(Cluster::is_empty) {
         return Err(Error::Usage("there is nothing to compare: all clusters are empty in both revisions".to_owned()));
     }
-    let detail = if args.connections { Detail::EachConnection } else { Detail::Summary };
-    let changes = compare_clusters(&old, &new, &IgnoredMetadata::new(&args.strip), detail);
-    print(&match args.output {
-        DiffOutput::Terminal => terminal::format(&changes, has_colors()),
-        DiffOutput::Markdown => markdown::format(&changes),
-    });
-    // Releases that are skipped on one side only are in the output.
-    print_skipped(&new);
-    let mut status = Status::Success;
-    if args.exit_code && changes.iter().any(|cluster| !cluster.is_empty()) {
-        status = Status::Findings;
+    let (old, new) = (Revision::new(old_tree, old), Revision::new(new_tree, new));
+    let mut inputs = Inputs::new(&old, &new);
+    let mut clusters = Vec::new();
+    for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {
+        let comparison = Comparison { before: Side::new(&old, before), after: Side::new(&new, after), rules: &rules };
+        clusters.push(comparison.run(name, &mut inputs));
     }
-    for cluster in &changes {
-        for failure in &cluster.failures {
-            status = Status::Failure;
-            print_error(&escape_line(&format!("{}: in {}: {}", cluster.name, failure.side, failure.error)));
+    let mut report = Report { clusters, has_all_clusters, not_compared: Vec::new(), notes: Vec::new() };
+    inputs.finish(&mut report);
+    inputs::add_submodules(&builder.repository, (&args.old, args.new.as_deref()), &new, &mut report)?;
+    print(&formats::format(&report, args.output));
+    print_skipped(&new.clusters);
+    print_reasons(&report, &new.clusters);
+    Ok(if !report.is_complete() {
+        Status::Failure
+    } else if args.exit_code && report.changed_clusters().next().is_some() {
+        Status::Findings
+    } else {
+        Status::Success
+    })
+}
+
+/// Whether a tree has no clusters but these.
+fn has_all(tree: &Tree, selected: &[UnbuiltCluster]) -> bool {
+    clusters::find(tree, &[]).iter().all(|cluster| selected.iter().any(|one| one.folder == cluster.folder))
+}
+
+/// Prints why something is not compared, once for all clusters. `print_skipped` has printed the reasons of the `new` clusters.
+fn print_reasons(report: &Report, new: &[Cluster]) {
+    let mut errors: BTreeMap<(&str, &str), Vec<&str>> = BTreeMap::new();
+    let mut notes: BTreeSet<&str> = report.not_compared.iter().map(|one| one.reason.as_str()).collect();
+    for cluster in &report.clusters {
+        for one in &cluster.not_compared {
+            match &one.failure {
+                Some(failure) => errors.entry((failure.side, &failure.error)).or_default().push(&cluster.name),
+                None => _ = notes.insert(&one.reason),
+            }
         }
     }
-    Ok(status)
+    for applier in new.iter().flat_map(Cluster::appliers) {
+        for error in applier.outcome.as_ref().err().into_iter().chain(applier.gaps()) {
+            notes.remove(error.to_string().as_str());
+        }
+    }
+    for note in notes {
+        print_note(&escape_line(note));
+    }
+    for ((side, error), clusters) in errors {
+        print_error(&escape_line(&format!("{}: in {side}: {error}", clusters.join(", "))));
+    }
 }
 
 /// Warns about options that have no effect on either side.
@@ -122,8 +169,8 @@ fn select(
     Ok((old, new))
 }
 
-/// Compares each cluster with the one in the same folder, or else with the one that has its name.
-fn compare_clusters(old: &[Cluster], new: &[Cluster], ignored: &IgnoredMetadata, detail: Detail) -> Vec<ClusterChanges> {
+/// Pairs each cluster with the one in the same folder, or else with the one that has its name.
+fn pair_clusters<'c>(old: &'c [Cluster], new: &'c [Cluster]) -> Vec<(&'c str, Option<&'c Cluster>, Option<&'c Cluster>)> {
     let has_moved = |cluster: &Cluster| !new.iter().any(|new| new.folder == cluster.folder);
     let find_old = |new: &Cluster| {
         let in_folder = old.iter().find(|old| old.folder == new.folder);
@@ -134,7 +181,7 @@ fn compare_clusters(old: &[Cluster], new: &[Cluster], ignored: &IgnoredMetadata,
     let deleted = old.iter().filter(is_deleted).map(|old| (old.name.as_str(), Some(old), None));
     let mut all: Vec<_> = pairs.iter().map(|(old, new)| (new.name.as_str(), *old, Some(*new))).chain(deleted).collect();
     all.sort_by_key(|(name, ..)| *name);
-    all.into_iter().map(|(name, old, new)| compare::compare(name, old, new, ignored, detail)).collect()
+    all
 }
 
 /// Returns the files of a revision.

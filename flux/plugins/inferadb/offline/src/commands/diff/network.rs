@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::changes::{ChangeKind, ClusterChanges};
 use super::mask::mask_secrets;
-use super::side::{AppliedObject, Side};
+use super::side::{AppliedObject, Key, Side};
 use crate::network::{self, Detail, Report, Versions};
 use crate::object::ObjectId;
 
@@ -14,27 +14,27 @@ use crate::object::ObjectId;
 const SYSTEM_NAMESPACES: [&str; 4] = ["default", "kube-node-lease", "kube-public", "kube-system"];
 
 pub(super) fn access_changes(before: &Side<'_>, after: &Side<'_>, changes: &ClusterChanges, detail: Detail) -> Report {
-    let is_relevant =
-        |applied: &&AppliedObject<'_>| network::is_relevant(applied.object) && !applied.applier.spec()["kubeConfig"].is_object();
-    let is_changed = |id: &ObjectId| before.objects.get(id).iter().chain(&after.objects.get(id)).any(is_relevant);
+    let is_relevant = |applied: &&AppliedObject<'_>| network::is_relevant(applied.object);
+    let is_changed = |key: &Key| before.objects.get(key).iter().chain(&after.objects.get(key)).any(is_relevant);
+    let own = || changes.objects.iter().filter(|change| change.key.target.is_none());
     // A new cluster has no access to compare with.
-    if before.objects.is_empty() || !changes.objects.iter().any(|change| is_changed(&change.id)) {
+    if before.objects.is_empty() || !own().any(|change| is_changed(&change.key)) {
         return Report::default();
     }
-    let kinds: BTreeMap<&ObjectId, &ChangeKind> = changes.objects.iter().map(|change| (&change.id, &change.kind)).collect();
-    let ids: BTreeSet<&ObjectId> = before.objects.keys().chain(after.objects.keys()).collect();
+    let kinds: BTreeMap<&Key, &ChangeKind> = own().map(|change| (&change.key, &change.kind)).collect();
+    let keys: BTreeSet<&Key> = before.objects.keys().chain(after.objects.keys()).filter(|key| key.target.is_none()).collect();
     let mut objects = Vec::new();
-    for id in ids {
-        let (old, new) = (before.objects.get(id).filter(is_relevant), after.objects.get(id).filter(is_relevant));
+    for key in keys {
+        let (old, new) = (before.objects.get(key).filter(is_relevant), after.objects.get(key).filter(is_relevant));
         let new = new.filter(|new| !after.is_suspended(new.applier));
-        let (old, new) = match kinds.get(id) {
-            Some(ChangeKind::Deleted | ChangeKind::DeletedAtRisk | ChangeKind::DeletedWithData) => (old, None),
+        let (old, new) = match kinds.get(key) {
+            Some(ChangeKind::Deleted | ChangeKind::DeletedAtRisk | ChangeKind::DeletedWithData) => (old, new),
             Some(ChangeKind::Created) => (None, new),
             // If a side failed to build, its objects count as unchanged.
             _ => (old.or(new), new.or(old)),
         };
         if old.or(new).is_some() {
-            objects.push(versions(id, old, new));
+            objects.push(versions(&key.id, old, new));
         }
     }
     let is_new_namespace = |id: &ObjectId| {
@@ -43,9 +43,9 @@ pub(super) fn access_changes(before: &Side<'_>, after: &Side<'_>, changes: &Clus
         };
         id.kind == "Namespace" && !SYSTEM_NAMESPACES.contains(&id.name.as_str()) && !before.objects.values().any(uses)
     };
-    let created = changes.objects.iter().filter(|change| change.kind == ChangeKind::Created && is_new_namespace(&change.id));
-    let mut report = network::compare(&objects, &created.map(|change| change.id.name.as_str()).collect(), detail);
-    if !report.changes.is_empty() && !changes.failures.is_empty() {
+    let created = own().filter(|change| change.kind == ChangeKind::Created && is_new_namespace(&change.key.id));
+    let mut report = network::compare(&objects, &created.map(|change| change.key.id.name.as_str()).collect(), detail);
+    if !report.changes.is_empty() && !changes.not_compared.is_empty() {
         report.notes.push("not evaluated: policies in the parts that were not compared".to_owned());
     }
     report

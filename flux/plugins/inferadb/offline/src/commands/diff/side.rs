@@ -1,14 +1,47 @@
 //! A cluster before or after the change.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde_json::Value;
 
 use crate::fleet::{Applier, Cluster};
 use crate::object::{Object, ObjectId};
+use crate::sources::{Artifact, Artifacts, SourceOverrides};
+use crate::tree::Tree;
+
+/// The repository before or after the change.
+pub(super) struct Revision {
+    pub(super) tree: Tree,
+    pub(super) clusters: Vec<Cluster>,
+    artifacts: Artifacts,
+}
+
+impl Revision {
+    pub(super) fn new(tree: Tree, clusters: Vec<Cluster>) -> Self {
+        Revision { tree, clusters, artifacts: Artifacts::default() }
+    }
+
+    /// Returns the artifact of a source, if it comes from this revision. A folder of `--source` does not.
+    pub(super) fn artifact(&self, cluster: &Cluster, source: &str) -> Option<Arc<Artifact>> {
+        cluster.sources.artifact(source, &self.tree, &SourceOverrides::new(), &self.artifacts).ok()
+    }
+}
+
+/// Identifies an object among all that a cluster applies, to itself or to other clusters.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Key {
+    /// The `kubeConfig` of another cluster.
+    pub(super) target: Option<String>,
+    pub(super) id: ObjectId,
+}
 
 pub(super) struct Side<'c> {
-    pub(super) objects: BTreeMap<ObjectId, AppliedObject<'c>>,
+    pub(super) revision: &'c Revision,
+    pub(super) cluster: Option<&'c Cluster>,
+    pub(super) objects: BTreeMap<Key, AppliedObject<'c>>,
+    /// Further versions of `objects`, which other appliers contain.
+    pub(super) duplicates: Vec<(Key, AppliedObject<'c>)>,
     /// By ID.
     pub(super) appliers: BTreeMap<String, &'c Applier>,
     /// Objects that more than one Kustomization applies.
@@ -24,21 +57,52 @@ pub(super) struct AppliedObject<'c> {
 }
 
 impl<'c> Side<'c> {
-    pub(super) fn new(cluster: Option<&'c Cluster>) -> Self {
-        let appliers: Vec<&Applier> = cluster.into_iter().flat_map(Cluster::appliers).collect();
-        let mut objects = BTreeMap::new();
-        for applier in &appliers {
-            if applier.parent.is_none() {
-                objects.insert(applier.object.id(), AppliedObject { object: &applier.object, decoy: None, applier });
-            }
-            if let Ok(built) = &applier.outcome {
-                for (object, decoy) in built.objects.iter().zip(&built.decoys) {
-                    objects.insert(object.id(), AppliedObject { object, decoy: decoy.as_ref(), applier });
-                }
+    pub(super) fn new(revision: &'c Revision, cluster: Option<&'c Cluster>) -> Self {
+        let appliers = || cluster.into_iter().flat_map(Cluster::appliers);
+        let mut side = Side {
+            revision,
+            cluster,
+            objects: BTreeMap::new(),
+            duplicates: Vec::new(),
+            appliers: appliers().map(|applier| (applier.id(), applier)).collect(),
+            conflicts: cluster.map(Cluster::conflicting_objects).unwrap_or_default(),
+        };
+        for applier in appliers() {
+            let Ok(built) = &applier.outcome else { continue };
+            let target = side.target(applier);
+            for (object, decoy) in built.objects.iter().zip(&built.decoys) {
+                let key = Key { target: target.clone(), id: object.id() };
+                let replaced = side.objects.insert(key.clone(), AppliedObject { object, decoy: decoy.as_ref(), applier });
+                side.duplicates.extend(replaced.map(|replaced| (key, replaced)));
             }
         }
-        let conflicts = cluster.map(Cluster::conflicting_objects).unwrap_or_default();
-        Side { objects, conflicts, appliers: appliers.into_iter().map(|applier| (applier.id(), applier)).collect() }
+        for applier in appliers().filter(|applier| applier.parent.is_none()) {
+            let root = AppliedObject { object: &applier.object, decoy: None, applier };
+            side.objects.entry(side.key_of(applier)).or_insert(root);
+        }
+        side
+    }
+
+    pub(super) fn parent(&self, applier: &Applier) -> Option<&'c Applier> {
+        self.appliers.get(applier.parent.as_ref()?).copied()
+    }
+
+    /// Identifies the other cluster that an applier applies its objects to.
+    pub(super) fn target(&self, applier: &Applier) -> Option<String> {
+        let own = Some(&applier.spec()["kubeConfig"]).filter(|config| config.is_object());
+        let own = own.map(|config| format!("{} {config}", applier.object.namespace()));
+        own.or_else(|| self.target(self.parent(applier).filter(|_| applier.is_release())?))
+    }
+
+    /// Returns the key of the applier itself.
+    pub(super) fn key_of(&self, applier: &Applier) -> Key {
+        Key { target: self.parent(applier).and_then(|parent| self.target(parent)), id: applier.object.id() }
+    }
+
+    /// Returns the version of an object that an applier contains.
+    pub(super) fn version_of(&self, key: &Key, applier: &str) -> Option<AppliedObject<'c>> {
+        let duplicates = self.duplicates.iter().filter(|(other, _)| other == key).map(|(_, applied)| applied);
+        self.objects.get(key).into_iter().chain(duplicates).find(|applied| applied.applier.id() == applier).copied()
     }
 
     /// Returns the IDs of all whose objects are not known: they failed, were skipped, or lack remote files that the other side
@@ -54,8 +118,7 @@ impl<'c> Side<'c> {
 
     /// Whether Flux applies nothing, as the applier or the Kustomization of a release is suspended.
     pub(super) fn is_suspended(&self, applier: &Applier) -> bool {
-        let parent = applier.parent.as_ref().filter(|_| applier.is_release()).and_then(|parent| self.appliers.get(parent));
-        applier.is_suspended() || parent.is_some_and(|parent| parent.is_suspended())
+        applier.is_suspended() || (applier.is_release() && self.parent(applier).is_some_and(Applier::is_suspended))
     }
 
     /// Returns the first of `ids` among an applier and its ancestors.

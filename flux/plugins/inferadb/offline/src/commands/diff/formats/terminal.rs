@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::changes::{Change, ChangeKind, ClusterChanges};
+use super::shorten;
+use crate::commands::diff::changes::{Change, ChangeKind, NotCompared, Report};
 use crate::escape::escape_line;
 use crate::network::Effect;
 
@@ -12,31 +13,43 @@ const YELLOW: &str = "\x1b[33m";
 const BOLD: &str = "\x1b[1m";
 const RESET: &str = "\x1b[0m";
 
-pub(super) fn format(clusters: &[ClusterChanges], has_colors: bool) -> String {
+pub(super) fn format(report: &Report, has_colors: bool) -> String {
     let paint = |color: &str, text: &str| {
         if has_colors && !color.is_empty() { format!("{color}{text}{RESET}") } else { text.to_owned() }
     };
-    let mut out = String::new();
-    for cluster in clusters.iter().filter(|cluster| !cluster.is_empty()) {
+    let write_change = |out: &mut String, change: &Change| {
+        let (color, heading) = heading(change);
+        let _ = writeln!(out, "  {}", paint(color, &escape_line(&heading)));
+        for line in change.diff.split_terminator('\n') {
+            let color = match line.as_bytes().first() {
+                Some(b'+') => GREEN,
+                Some(b'-') => RED,
+                _ => "",
+            };
+            let _ = writeln!(out, "      {}", paint(color, &escape_diff_line(line)));
+        }
+    };
+    let write_not_compared = |out: &mut String, one: &NotCompared| {
+        let _ = writeln!(out, "  {}", paint(RED, &escape_line(&format!("! {} {}", one.subject, one.describe()))));
+        if !one.inputs.is_empty() {
+            let _ = writeln!(out, "      changed: {}", shorten(&one.inputs, escape_line));
+        }
+    };
+    let mut out = report.all_clear().map(|verdict| verdict + "\n").unwrap_or_default();
+    for cluster in report.changed_clusters() {
         let _ = writeln!(out, "{}", paint(BOLD, &escape_line(&format!("cluster {}", cluster.name))));
+        let (deletions, others): (Vec<&Change>, Vec<&Change>) = cluster.objects.iter().partition(|change| change.kind.deletes());
+        for change in deletions {
+            write_change(&mut out, change);
+        }
+        for one in &cluster.not_compared {
+            write_not_compared(&mut out, one);
+        }
         for note in &cluster.notes {
             let _ = writeln!(out, "  note: {}", escape_line(note));
         }
-        for failure in &cluster.failures {
-            let text = format!("  ! {} {}", failure.applier, failure.describe());
-            let _ = writeln!(out, "{}", paint(RED, &escape_line(&text)));
-        }
-        for change in &cluster.objects {
-            let (color, heading) = heading(change);
-            let _ = writeln!(out, "  {}", paint(color, &escape_line(&heading)));
-            for line in change.diff.split_terminator('\n') {
-                let color = match line.as_bytes().first() {
-                    Some(b'+') => GREEN,
-                    Some(b'-') => RED,
-                    _ => "",
-                };
-                let _ = writeln!(out, "      {}", paint(color, &escape_diff_line(line)));
-            }
+        for change in others {
+            write_change(&mut out, change);
         }
         for change in &cluster.network.changes {
             let color = if change.effect == Effect::Opens { YELLOW } else { RED };
@@ -50,7 +63,16 @@ pub(super) fn format(clusters: &[ClusterChanges], has_colors: bool) -> String {
             let _ = writeln!(out, "  {}", escape_line(&format!("image {}: {} → {}", image.name, image.old, image.new)));
         }
     }
-    if out.is_empty() { "No changes in any cluster.\n".to_owned() } else { out }
+    if !report.not_compared.is_empty() {
+        let _ = writeln!(out, "{}", paint(BOLD, "outside of the clusters"));
+    }
+    for one in &report.not_compared {
+        write_not_compared(&mut out, one);
+    }
+    for note in &report.notes {
+        let _ = writeln!(out, "note: {}: {}", note.text, shorten(&note.items, escape_line));
+    }
+    out
 }
 
 /// Also escapes `::` at the start of a line, which GitHub Actions would read as a command.
@@ -63,6 +85,8 @@ fn escape_diff_line(line: &str) -> String {
 fn heading(change: &Change) -> (&'static str, String) {
     let (symbol, color) = match &change.kind {
         ChangeKind::DeletedWithData | ChangeKind::DeletedAtRisk | ChangeKind::Deleted => ('-', RED),
+        ChangeKind::ScaledDownWithDataLoss | ChangeKind::Reinstalled | ChangeKind::Recreated => ('-', RED),
+        ChangeKind::Rejected => ('!', YELLOW),
         ChangeKind::MovedWithDataLoss(_) | ChangeKind::MovedAfterDeletion(_) | ChangeKind::MovedAtRisk(_) => ('>', RED),
         ChangeKind::Conflicting(_) => ('!', RED),
         ChangeKind::Orphaned | ChangeKind::OrphanedWithApplier => ('-', YELLOW),
@@ -72,5 +96,5 @@ fn heading(change: &Change) -> (&'static str, String) {
     };
     let label = change.kind.label();
     let label = if change.kind.may_lose_data() { label.to_uppercase() } else { label.to_owned() };
-    (color, format!("{symbol} {label}: {} ({})", change.id, change.details(str::to_owned)))
+    (color, format!("{symbol} {label}: {} ({})", change.key.id, change.details(str::to_owned, str::to_owned)))
 }

@@ -1,0 +1,59 @@
+//! Describes how two versions of an object differ, without secrets and ignored metadata.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+
+use serde_json::Value;
+use similar::TextDiff;
+
+use super::ignored_metadata::IgnoredMetadata;
+use super::mask::mask_secrets;
+use super::side::AppliedObject;
+use crate::yaml;
+
+#[derive(Default)]
+pub(super) struct ObjectDiff {
+    /// Whether they differ in more than ignored metadata.
+    pub(super) is_changed: bool,
+    pub(super) unified: String,
+    /// The path and both values of each field that differs.
+    pub(super) fields: String,
+}
+
+pub(super) fn compare(old: Option<AppliedObject<'_>>, new: AppliedObject<'_>, ignored: &IgnoredMetadata) -> ObjectDiff {
+    let strip = |applied: AppliedObject<'_>| {
+        let (mut object, mut decoy) = (applied.object.clone(), applied.decoy.cloned());
+        ignored.remove_from(&mut object.0);
+        if let Some(decoy) = &mut decoy {
+            ignored.remove_from(decoy);
+        }
+        (object, decoy)
+    };
+    let (old, (new, decoy)) = (old.map(strip), strip(new));
+    if old.as_ref().is_some_and(|(old, _)| *old == new) {
+        return ObjectDiff::default();
+    }
+    let (old, new) = mask_secrets(old.as_ref().map(|(old, decoy)| (old, decoy.as_ref())), Some((&new, decoy.as_ref())));
+    let mut fields = String::new();
+    list_fields(&old, &new, "", &mut fields);
+    let text = |value: &Value| if value.is_null() { String::new() } else { yaml::emit(value) };
+    let (old, new) = (text(&old), text(&new));
+    ObjectDiff { is_changed: true, unified: TextDiff::from_lines(&old, &new).unified_diff().context_radius(3).to_string(), fields }
+}
+
+fn list_fields(old: &Value, new: &Value, path: &str, out: &mut String) {
+    match (old, new) {
+        _ if old == new => {}
+        (Value::Object(one), Value::Object(other)) => {
+            for key in one.keys().chain(other.keys()).collect::<BTreeSet<_>>() {
+                list_fields(&old[key], &new[key], &format!("{path}.{key:?}"), out);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+            for (index, (old, new)) in old.iter().zip(new).enumerate() {
+                list_fields(old, new, &format!("{path}.{index}"), out);
+            }
+        }
+        _ => _ = writeln!(out, "{path} {old} {new}"),
+    }
+}
