@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::json;
+
 use crate::clusters::manifests::{self, mentions_kustomization};
 use crate::fleet::{Applier, Cluster, source_of};
 use crate::location::Location;
 use crate::object::Object;
-use crate::render::KUSTOMIZATION_FILE_NAMES;
-use crate::tree::{Tree, join, join_secure, parent_of};
-use crate::yaml;
+use crate::referenced_files;
+use crate::tree::{Tree, join, join_secure};
 
 /// The next step for such a Kustomization.
 pub(crate) const ADVICE: &str =
@@ -25,9 +26,7 @@ pub(crate) struct Unreached {
 impl Unreached {
     /// Returns its own file, and those that it would read if its source is this repository.
     pub(crate) fn files(&self, tree: &Tree) -> BTreeSet<String> {
-        let mut files = BTreeSet::from([self.location.file.clone()]);
-        files.extend(files_at(tree, path_of(&self.object)));
-        files
+        referenced_files::of_kustomization(tree, &self.object.0["spec"]).into_keys().chain([self.location.file.clone()]).collect()
     }
 }
 
@@ -45,8 +44,8 @@ pub(crate) fn find(tree: &Tree, clusters: &[Cluster]) -> Vec<Unreached> {
     // The files of what was not built are unknown, so its references are followed instead.
     let mut paths: Vec<String> = clusters.iter().flat_map(unbuilt_paths).collect();
     while let Some(path) = paths.pop().filter(|_| !unreached.is_empty()) {
-        let files = files_at(tree, path);
-        let reached = unreached.extract_if(.., |one| files.contains(&one.location.file));
+        let files = referenced_files::of_kustomization(tree, &json!({"path": path}));
+        let reached = unreached.extract_if(.., |one| files.contains_key(&one.location.file));
         paths.extend(reached.map(|one| path_of(&one.object)).filter(|path| !path.is_empty()));
     }
     unreached
@@ -77,29 +76,4 @@ fn unbuilt_paths(cluster: &Cluster) -> Vec<String> {
         }
     }
     paths
-}
-
-/// Returns the files that the build of a folder may read, without running kustomize.
-fn files_at(tree: &Tree, folder: String) -> BTreeSet<String> {
-    let (mut files, mut seen, mut pending) = (BTreeSet::new(), BTreeSet::new(), vec![folder]);
-    while let Some(path) = pending.pop() {
-        if tree.has_file(&path) {
-            files.insert(path);
-            continue;
-        }
-        if !seen.insert(path.clone()) {
-            continue;
-        }
-        let own = KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(&path, name)).find(|file| tree.has_file(file));
-        let below = tree.files_below(&path);
-        files.extend(below.iter().map(|file| (*file).to_owned()));
-        let is_kustomization = |file: &&str| KUSTOMIZATION_FILE_NAMES.contains(&file.rsplit('/').next().unwrap_or_default());
-        for file in below.into_iter().filter(is_kustomization).filter(|file| own.as_deref().is_none_or(|own| own == *file)) {
-            let Some(node) = tree.text(file).ok().and_then(|text| yaml::parse_one(&text).ok()) else { continue };
-            let lists = ["resources", "components", "bases"].into_iter().filter_map(|field| node.at(&[field]));
-            let references = lists.flat_map(yaml::Node::items).filter_map(yaml::Node::text);
-            pending.extend(references.filter_map(|reference| join(parent_of(file), reference)));
-        }
-    }
-    files
 }

@@ -95,10 +95,12 @@ pub(crate) fn compare(objects: &[Versions<'_>], new_namespaces: &BTreeSet<&str>,
     }
     let mut notes = Notes::default();
     let inventory = Inventory::new(objects, new_namespaces, &mut notes);
-    for policy in inventory.policies.iter().filter(|policy| policy.has_changed) {
+    for policy in &inventory.policies {
         let features =
             policy.specs.iter().flatten().flat_map(|spec| spec.ingress.unsupported.iter().chain(&spec.egress.unsupported));
-        features.for_each(|feature| notes.not_evaluated(feature, &policy.title));
+        // Such a label matches pods, so it can decide about any connection that the change touches.
+        let matters = |feature: &&&str| policy.has_changed || (**feature == selector::AMBIGUOUS_LABEL && inventory.has_changed());
+        features.filter(matters).for_each(|feature| notes.not_evaluated(feature, &policy.title));
     }
     let mut changes = Vec::new();
     if inventory.has_changed() {

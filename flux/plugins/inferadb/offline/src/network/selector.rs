@@ -15,6 +15,8 @@ pub(super) const NAMESPACE_NAME: &str = "io.cilium.k8s.namespace.labels.kubernet
 pub(super) const SERVICE_ACCOUNT: &str = "io.cilium.k8s.policy.serviceaccount";
 const CLUSTER: &str = "io.cilium.k8s.policy.cluster";
 
+pub(super) const AMBIGUOUS_LABEL: &str = "one label with and without `any:`";
+
 /// Labels of peers that are not pods.
 pub(super) const WORLD: &str = "reserved:world";
 pub(super) const HOST: &str = "reserved:host";
@@ -56,7 +58,7 @@ impl Selector {
         for (key, value) in labels.as_object().into_iter().flatten() {
             // Cilium adds `any:` to keys without a source while it iterates over a Go map, so either value can win.
             if labels.get(format!("any:{key}")).is_some_and(|other| other != value) {
-                return Err(Problem::Unsupported("one label with and without `any:`"));
+                return Err(Problem::Unsupported(AMBIGUOUS_LABEL));
             }
             requirements.push(Requirement { key: parse_key(key, prefix)?, values: [text(value)?].into(), is_negated: false });
         }

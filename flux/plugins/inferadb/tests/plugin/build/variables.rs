@@ -163,7 +163,7 @@ fn replaces_encrypted_values_with_placeholders() {
     ]);
     let built = repo.build(&[]);
     let secret = object(kustomization(&built, "one", "with"), "Secret", "s");
-    assert_eq!(secret["stringData"], json!({"user": "sops-placeholder"}));
+    assert_eq!(secret["stringData"], json!({"user": "sops-placeholder-e37c427f5d3a"}));
     assert_eq!(secret["sops"], json!(null));
     assert!(kustomization(&built, "one", "without")["error"].as_str().unwrap().contains("no `spec.decryption`"));
 }
@@ -187,6 +187,6 @@ fn generators_read_encrypted_files_with_placeholders() {
     let base64 = |text: &str| json!(base64::Engine::encode(&base64::engine::general_purpose::STANDARD, text));
     assert_eq!(
         secret["data"],
-        json!({"USER": base64("root"), "PASSWORD": base64("sops-placeholder"), "config.yaml": base64("a:\n  b: sops-placeholder\n")})
+        json!({"USER": base64("root"), "PASSWORD": base64("sops-placeholder-e37c427f5d3a"), "config.yaml": base64("a:\n  b: sops-placeholder-e37c427f5d3a\n")})
     );
 }

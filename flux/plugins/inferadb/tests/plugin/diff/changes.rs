@@ -65,7 +65,7 @@ fn does_not_compare_objects_of_failed_kustomizations() {
     assert_eq!(ran.code, 2);
     assert_eq!(
         ran.out,
-        "cluster one\n  ! Kustomization flux-system/data fails to build in the new revision; 2 objects are not compared\n"
+        "cluster one\n  ! Kustomization flux-system/data fails to build in the new revision; 2 objects are not compared\n      changed: data/c.yaml, data/d.yaml, data/kustomization.yaml\n"
     );
     assert!(
         ran.err.starts_with(
@@ -100,10 +100,9 @@ fn does_not_compare_children_of_failed_kustomizations() {
     let ran = repo.run(&["diff", "HEAD"]);
     assert_eq!(ran.code, 2);
     // Two Kustomizations, and three objects of theirs.
-    assert_eq!(
-        ran.out,
-        "cluster one\n  ! Kustomization flux-system/flux-system fails to build in the new revision; 5 objects are not compared\n"
-    );
+    let start =
+        "cluster one\n  ! Kustomization flux-system/flux-system fails to build in the new revision; 5 objects are not compared\n";
+    assert!(ran.out.starts_with(start) && !ran.out.contains("deleted"), "{}", ran.out);
 }
 
 #[test]

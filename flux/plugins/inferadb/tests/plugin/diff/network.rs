@@ -241,3 +241,16 @@ fn survives_malformed_and_huge_policies() {
     let expected = r"opens   monitoring/prometheus → shop/{app=\u{1b}[31m\n::error::}  TCP metrics";
     assert_eq!(access_with(&policy("shop", "p", &evil)), [expected]);
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn does_not_guess_which_of_two_values_of_a_label_cilium_keeps() {
+    let allow = |labels: &str| cilium_policy("in", &format!("ingress: [{{fromEndpoints: [{{matchLabels: {{{labels}}}}}]}}]"));
+    let note = "network: not evaluated: one label with and without `any:` in CiliumNetworkPolicy shop/in";
+    assert_eq!(access_with(&allow("app: db, 'any:app': api")), [note]);
+    assert_eq!(access_with(&allow("app: db, 'any:app': db")), access_with(&allow("app: db")));
+    // The policy may allow what another change opens or closes.
+    let repo = repo(&allow("app: db, 'any:app': api"));
+    repo.remove("apps/deny.yaml");
+    assert!(access(&repo, &[]).contains(&note.to_owned()));
+}

@@ -73,7 +73,9 @@ fn ignores_metadata_of_charts_by_default() {
     repo.write("apps/a.yaml", &noisy("v1"));
     repo.commit();
     repo.write("apps/a.yaml", &noisy("v2"));
-    assert_eq!(repo.run(&["diff", "HEAD"]).out, "No changes in any cluster.\n");
+    let ran = repo.run(&["diff", "HEAD", "--exit-code"]);
+    let note = "cluster one\n  note: 1 object changes only in ignored labels or annotations. To see them, pass --strip ''\n";
+    assert_eq!((ran.code, ran.out.as_str()), (1, note));
     assert!(repo.run(&["diff", "HEAD", "--strip", ""]).out.contains("+    helm.sh/chart: v2"));
 }
 
@@ -134,4 +136,78 @@ fn escapes_control_characters_and_markup() {
         ),
         "{markdown}"
     );
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_comment_has_each_change_once() {
+    let apps = |zone: &str| kustomization("apps", "./apps", &format!("  postBuild: {{substitute: {{ZONE: {zone}}}}}\n"));
+    let repo = Repo::new(&[
+        ("clusters/a/all.yaml", &apps("a")),
+        ("clusters/b/all.yaml", &apps("b")),
+        ("clusters/c/all.yaml", &format!("{}---\n{}", apps("c"), kustomization("data", "./data", ""))),
+        ("clusters/idle/all.yaml", &config_map("idle", "{}")),
+        ("apps/a.yaml", &config_map("a", "{version: one, zone: '${ZONE}'}")),
+        ("apps/b.yaml", &config_map("b", "{}")),
+        ("data/d.yaml", super::CLAIM),
+        ("data/e.yaml", &config_map("e", "{}")),
+    ]);
+    repo.commit();
+    repo.write("apps/a.yaml", &config_map("a", "{version: two, zone: '${ZONE}'}"));
+    repo.write("apps/b.yaml", &config_map("b", "{}").replace("namespace: x", "namespace: x, labels: {chart: b}"));
+    repo.remove("data/d.yaml");
+    assert_eq!(
+        repo.run(&["diff", "HEAD", "--output", "markdown"]).out,
+        "### Changes to the clusters
+
+| cluster | created | changed | moved | deleted | orphaned | not compared |
+| --- | --- | --- | --- | --- | --- | --- |
+| a, b | 0 | 1 | 0 | 0 | 0 | 0 |
+| c | 0 | 1 | 0 | 1 | 0 | 0 |
+
+#### c
+
+- :warning: **deleted with its data**: `PersistentVolumeClaim x/d` (`flux-system/data`)
+
+#### a, b, c
+
+- 1 object changes only in ignored labels or annotations. To see them, pass --strip ''
+
+<details><summary>changed: ConfigMap x/a (flux-system/apps)</summary>
+
+```diff
+@@ -1,6 +1,6 @@
+ apiVersion: v1
+ data:
+-  version: one
++  version: two
+   zone: a
+ kind: ConfigMap
+ metadata:
+```
+
+</details>
+"
+    );
+    // Different values are different changes.
+    repo.write("apps/a.yaml", &config_map("a", "{version: '${ZONE}', zone: '${ZONE}'}"));
+    assert_eq!(repo.run(&["diff", "HEAD", "--output", "markdown"]).out.matches("<details>").count(), 3);
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_long_comment_keeps_the_loss_of_data() {
+    let many: Vec<String> = (0..400).map(|number| config_map(&format!("{}-{number}", "a".repeat(200)), "{}")).collect();
+    let repo = Repo::new(&[
+        ("clusters/a/all.yaml", &kustomization("apps", "./apps", "")),
+        ("clusters/z/all.yaml", &kustomization("data", "./data", "")),
+        ("apps/all.yaml", &many.join("---\n")),
+        ("data/all.yaml", super::CLAIM),
+    ]);
+    repo.commit();
+    repo.write("apps/all.yaml", &config_map("a", "{}"));
+    repo.write("data/all.yaml", &config_map("a", "{}"));
+    let out = repo.run(&["diff", "HEAD", "--output", "markdown"]).out;
+    assert!(out.len() < 65_536 && out.contains("more changes are too long"), "{}", out.len());
+    assert!(out.find("deleted with its data").unwrap() < out.find("- deleted: ").unwrap());
 }

@@ -1,7 +1,7 @@
 //! Compares the plugin with Flux's own code, which `flux-oracle` runs: both must return the same objects in the same order, or
 //! both must fail.
 
-mod generated;
+pub(crate) mod generated;
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -92,7 +92,7 @@ fn encrypted_values_are_placeholders() {
     repo.write("clusters/one/apps.yaml", &format!("{ROOT}  decryption: {{provider: sops}}\n"));
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: hidden, namespace: team}\nstringData:\n  password: ENC[AES256_GCM,data:x,iv:y,tag:z,type:str]\nsops: {mac: 'ENC[AES256_GCM,data:x,iv:y,tag:z,type:str]'}\n";
     repo.write("apps/hidden.yaml", secret);
-    assert_eq!(values(&built(&repo, &helm, &[]))["password"], "sops-placeholder");
+    assert!(values(&built(&repo, &helm, &[]))["password"].as_str().unwrap().starts_with("sops-placeholder-"));
     repo.write("apps/web.yaml", &release("  valuesFrom: [{kind: Secret, name: hidden, valuesKey: password}]\n"));
     let reason = built(&repo, &helm, &[])["notRendered"].clone();
     assert_eq!(reason, "key `password` of Secret `team/hidden` is encrypted with SOPS");

@@ -32,7 +32,8 @@ fn diff_compares_the_objects_of_releases() {
         assert!(ran.out.contains(line), "{}{}", ran.out, ran.err);
     }
     // By default, releases are not rendered.
-    assert_eq!(run(&repo, &helm, &["diff", "HEAD"]).out, "No changes in any cluster.\n");
+    let ran = run(&repo, &helm, &["diff", "HEAD"]);
+    assert!(ran.code == 2 && ran.out.contains("! HelmRelease team/web is not rendered; its changes are not compared"), "{ran:?}");
     // Deleting a release deletes its objects.
     repo.commit();
     repo.remove("apps/web.yaml");
@@ -55,7 +56,10 @@ fn diff_leaves_out_releases_that_fail_on_one_side() {
     repo.write("charts/web/templates/a.yaml", "{{ fail \"no\" }}\n");
     let ran = run(&repo, &helm, &["diff", "HEAD", "--releases", "auto"]);
     assert_eq!(ran.code, 2);
-    assert_eq!(ran.out, "cluster one\n  ! HelmRelease team/web is not rendered in the new revision; 1 object is not compared\n");
+    assert_eq!(
+        ran.out,
+        "cluster one\n  ! HelmRelease team/web is not rendered in the new revision; 1 object is not compared\n      changed: charts/web/templates/a.yaml\n"
+    );
     assert!(
         ran.err.contains("error: one: in the new revision: HelmRelease team/web (apps/web.yaml:1): helm template failed:"),
         "{}",

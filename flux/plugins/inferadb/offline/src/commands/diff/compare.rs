@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::changes::{Change, ChangeKind, ClusterChanges, Failure, NotCompared};
-use super::deletions::{Deletions, DataKinds, Verdict, Verdicts};
+use super::deletions::{DataKinds, Deletions, Verdict, Verdicts};
 use super::ignored_metadata::IgnoredMetadata;
 use super::images::image_changes;
 use super::inputs::Inputs;
@@ -47,7 +47,8 @@ impl Comparison<'_> {
         let mut changes = ClusterChanges { name: name.to_owned(), ..ClusterChanges::default() };
         if after.cluster.is_none() {
             changes.notes.push(
-                "the change removes this cluster's folder. Flux can no longer sync the cluster, but deletes no objects".to_owned(),
+                "the change removes this cluster's folder. Flux can no longer sync the cluster, but deletes no objects"
+                    .to_owned(),
             );
         } else {
             let Outcome { verdicts, failures, suspended } = self.predict();
@@ -58,7 +59,9 @@ impl Comparison<'_> {
                     add_failure(&mut changes, applier, side, objects);
                 }
             }
-            changes.notes.extend(suspended.iter().map(|id| format!("{} is suspended, so its changes are not applied", title_of(id))));
+            changes
+                .notes
+                .extend(suspended.iter().map(|id| format!("{} is suspended, so its changes are not applied", title_of(id))));
             self.add_conflicts(&mut changes);
             changes.images = image_changes(before, after);
         }
@@ -108,7 +111,13 @@ impl Comparison<'_> {
     }
 
     /// Predicts what happens to an object that is applied on both sides.
-    fn predict_update(&self, deletions: &Deletions<'_>, key: &Key, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Option<Verdict> {
+    fn predict_update(
+        &self,
+        deletions: &Deletions<'_>,
+        key: &Key,
+        old: AppliedObject<'_>,
+        new: AppliedObject<'_>,
+    ) -> Option<Verdict> {
         let has_moved = self.after.version_of(key, &old.applier.id()).is_none();
         let moved = has_moved.then(|| deletions.of_move(old, new));
         let update = match self.rules.rejections.find(&self.after, old, new) {

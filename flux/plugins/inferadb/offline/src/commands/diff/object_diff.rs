@@ -38,7 +38,11 @@ pub(super) fn compare(old: Option<AppliedObject<'_>>, new: AppliedObject<'_>, ig
     list_fields(&old, &new, "", &mut fields);
     let text = |value: &Value| if value.is_null() { String::new() } else { yaml::emit(value) };
     let (old, new) = (text(&old), text(&new));
-    ObjectDiff { is_changed: true, unified: TextDiff::from_lines(&old, &new).unified_diff().context_radius(3).to_string(), fields }
+    ObjectDiff {
+        is_changed: true,
+        unified: TextDiff::from_lines(&old, &new).unified_diff().context_radius(3).to_string(),
+        fields,
+    }
 }
 
 fn list_fields(old: &Value, new: &Value, path: &str, out: &mut String) {

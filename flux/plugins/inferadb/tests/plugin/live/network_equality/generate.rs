@@ -100,11 +100,10 @@ fn selector(random: &mut Random, keys: &[&str], prefixes: &[&str]) -> Value {
         // All pods have a service account, but that of a stand-in is not known.
         match random.below(if name == SERVICE_ACCOUNT { 5 } else { 7 }) {
             0..=2 => {
-                let value = random.choose(values);
-                // Cilium keeps only one of the labels `a` and `any:a`, while the plugin requires both.
-                let twin = key.strip_prefix("any:").map_or_else(|| format!("any:{key}"), str::to_owned);
-                if selector.get("matchLabels").is_none_or(|labels| labels.get(&twin).is_none()) {
-                    selector["matchLabels"][key] = json!(value);
+                selector["matchLabels"][key] = json!(random.choose(values));
+                // The same label again, with any source.
+                if prefixes.len() > 1 && random.one_in(15) {
+                    selector["matchLabels"][format!("{}{name}", random.choose(prefixes))] = json!(random.choose(values));
                 }
             }
             3 => expressions.push(

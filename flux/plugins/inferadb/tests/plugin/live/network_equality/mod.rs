@@ -15,6 +15,8 @@ const CASES: u64 = 300;
 const PORTS: [u64; 10] = [53, 79, 80, 81, 443, 7999, 8000, 8080, 8081, 9000];
 const PROTOCOLS: [&str; 2] = ["TCP", "UDP"];
 
+const AMBIGUOUS: &str = "not evaluated: one label with and without `any:` in ";
+
 /// The effect, source, destination, protocol and port.
 type Change = (String, String, String, String, u64);
 
@@ -34,8 +36,14 @@ fn opens_and_closes_what_cilium_does() {
         requests.extend(states.iter().map(|state| request(state, lines.get(name.as_str()).map_or(&[], Vec::as_slice))));
     }
     let answers = test_support::oracle::ask("network-oracle", &requests);
-    let (mut compared, mut failures) = (0, Vec::new());
+    let (mut compared, mut undecided, mut failures) = (0, 0, Vec::new());
     for (index, (name, states)) in cases.iter().enumerate() {
+        // Cilium's own answer changes from run to run, so the plugin must say that it has none.
+        if states.iter().flat_map(|state| &state.objects).any(is_ambiguous) && has_ambiguity_note(&output, name) {
+            undecided += 1;
+            continue;
+        }
+        assert!(!has_ambiguity_note(&output, name), "{name}, seed {seed}");
         let endpoints = requests[2 * index]["endpoints"].as_array().unwrap();
         let is_known = |name: &str| endpoints.iter().any(|endpoint| endpoint["name"] == name);
         let known = lines.get(name.as_str()).into_iter().flatten().filter(|[_, from, to, _]| is_known(from) && is_known(to));
@@ -54,7 +62,24 @@ fn opens_and_closes_what_cilium_does() {
     let shortest = failures.iter().min_by_key(|failure| failure.len());
     assert!(shortest.is_none(), "{} of {CASES} cases differ, such as {}", failures.len(), shortest.unwrap());
     assert!(lines.len() > cases.len() / 2 && compared > 50_000, "too few changes: {compared} in {} cases", lines.len());
+    assert!((1..cases.len() / 10).contains(&undecided), "{undecided} cases have a label with and without `any:`");
     println!("{compared} opened or closed ports in {} of {CASES} cases, seed {seed}", lines.len());
+}
+
+/// Whether a selector has a label with and without `any:`, with different values.
+fn is_ambiguous(value: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(is_ambiguous),
+        Value::Object(map) => {
+            map.iter().any(|(key, item)| map.get(&format!("any:{key}")).is_some_and(|twin| twin != item) || is_ambiguous(item))
+        }
+        _ => false,
+    }
+}
+
+fn has_ambiguity_note(output: &str, cluster: &str) -> bool {
+    let lines = output.lines().skip_while(|line| line.strip_prefix("cluster ") != Some(cluster)).skip(1);
+    lines.take_while(|line| line.starts_with(' ')).any(|line| line.contains(AMBIGUOUS))
 }
 
 fn diff(cases: &BTreeMap<String, [State; 2]>) -> String {
@@ -82,7 +107,7 @@ fn parse(output: &str) -> BTreeMap<&str, Vec<Line<'_>>> {
             let (to, ports) = rest.split_once("  ").unwrap();
             clusters.entry(cluster).or_default().push([effect, from, to, ports]);
         } else if let Some(note) = line.strip_prefix("  network: ") {
-            assert!(note.contains("named ports in "), "{cluster}: {note}");
+            assert!(note.contains("named ports in ") || note.contains(AMBIGUOUS), "{cluster}: {note}");
         }
     }
     clusters

@@ -18,30 +18,36 @@ pub(crate) fn preferred(component: &str) -> String {
 
 /// The data of an etcd that contains the definitions.
 pub(crate) struct Definitions {
-    etcd: PathBuf,
+    etcd: Option<PathBuf>,
 }
 
 impl Definitions {
+    pub(crate) fn none() -> Self {
+        Definitions { etcd: None }
+    }
+
     /// Installs the definitions, unless an earlier test has installed the same ones.
     pub(crate) fn installed() -> Self {
         let envoy_gateway = charts().join(format!("gateway-helm-{}/charts/crds/crds/generated", preferred("envoy_gateway")));
         let folders = [schemas().join("crd-manifests"), envoy_gateway];
-        let definitions = Definitions { etcd: Path::new(env!("CARGO_TARGET_TMPDIR")).join("etcd-with-definitions") };
-        cached(&definitions.etcd, &[&folders[..], &["etcd", "kube-apiserver"].map(program)].concat(), |etcd| {
+        let data = Path::new(env!("CARGO_TARGET_TMPDIR")).join("etcd-with-definitions");
+        cached(&data, &[&folders[..], &["etcd", "kube-apiserver"].map(program)].concat(), |etcd| {
             let admission = json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration"});
-            let server = ApiServer::start(&admission, &definitions);
+            let server = ApiServer::start(&admission, &Definitions::none());
             for folder in &folders {
                 server.apply_folder(folder);
             }
             wait_until_served(&server.api);
             copy(&server.stop().path().join("etcd"), etcd);
         });
-        definitions
+        Definitions { etcd: Some(data) }
     }
 
     /// Copies the data for another etcd.
     pub(crate) fn copy_to(&self, folder: &Path) {
-        copy(&self.etcd, folder);
+        if let Some(etcd) = &self.etcd {
+            copy(etcd, folder);
+        }
     }
 }
 

@@ -6,6 +6,7 @@ mod api;
 mod cluster;
 mod definitions;
 mod dry_run;
+mod immutable_fields;
 mod pod_security;
 mod pod_templates;
 mod server;

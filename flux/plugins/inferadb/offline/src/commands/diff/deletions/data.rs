@@ -122,7 +122,8 @@ fn read_kinds(tree: &Tree) -> Result<Vec<String>> {
         return Err(settings_file::invalid(list.line, EXPECTED));
     }
     let is_name = |name: &&str| !name.split('.').any(str::is_empty) && !name.contains(['/', ' ']);
-    let names = list.items().iter().map(|item| item.text().filter(is_name).ok_or_else(|| settings_file::invalid(item.line, EXPECTED)));
+    let names =
+        list.items().iter().map(|item| item.text().filter(is_name).ok_or_else(|| settings_file::invalid(item.line, EXPECTED)));
     names.map(|name| name.map(str::to_owned)).collect()
 }
 

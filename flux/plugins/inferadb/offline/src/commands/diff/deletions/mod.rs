@@ -53,7 +53,9 @@ impl Deletions<'_> {
         let (from, loss) = (old.applier.id(), self.data.loss(old.object));
         Verdict::from(match fate(old, self.before, self.after) {
             Fate::OrphanedWithApplier => ChangeKind::Conflicting(from),
-            Fate::Deleted if reinstalls::is_same_release(old.applier, new.applier) && !self.after.appliers.contains_key(&from) => {
+            Fate::Deleted
+                if reinstalls::is_same_release(old.applier, new.applier) && !self.after.appliers.contains_key(&from) =>
+            {
                 return self.recreation(old, format!("deleting {from} uninstalls the release"));
             }
             Fate::Deleted if loss != DataLoss::None => match pruning::reconciled_first(old.applier, new.applier, self.after) {
@@ -71,7 +73,8 @@ impl Deletions<'_> {
         if is_forced(old, new) {
             return self.recreation(old, format!("{rejection}, so force deletes the object and creates it again"));
         }
-        let consequence = if new.applier.is_release() { "the upgrade fails" } else { "Flux stops applying its other objects too" };
+        let consequence =
+            if new.applier.is_release() { "the upgrade fails" } else { "Flux stops applying its other objects too" };
         Verdict { kind: ChangeKind::Rejected, cause: Some(format!("{rejection}, so {consequence}")) }
     }
 

@@ -25,7 +25,8 @@ pub(super) fn fate(old: AppliedObject<'_>, before: &Side<'_>, after: &Side<'_>) 
         // With another `kubeConfig`, the controller no longer reaches the object.
         return deleted_if(prunes && !is_protected(old) && before.target(old.applier) == after.target(new));
     }
-    let definition = before.parent(old.applier).map(|applier| AppliedObject { object: &old.applier.object, decoy: None, applier });
+    let definition =
+        before.parent(old.applier).map(|applier| AppliedObject { object: &old.applier.object, decoy: None, applier });
     match definition.map_or(Fate::Deleted, |definition| fate(definition, before, after)) {
         Fate::Deleted => deleted_if(goes_with_applier(old)),
         _ if !is_kustomization || old.applier.is_suspended() => Fate::Orphaned,
@@ -36,7 +37,8 @@ pub(super) fn fate(old: AppliedObject<'_>, before: &Side<'_>, after: &Side<'_>) 
 /// Whether an object is deleted when its Kustomization, ResourceSet or Helm release is.
 pub(super) fn goes_with_applier(applied: AppliedObject<'_>) -> bool {
     let applier = applied.applier;
-    let prunes = if applier.object.is_flux_kustomization() { prunes_when_deleted(applier.spec()) } else { !applier.is_suspended() };
+    let prunes =
+        if applier.object.is_flux_kustomization() { prunes_when_deleted(applier.spec()) } else { !applier.is_suspended() };
     prunes && !is_protected(applied)
 }
 

@@ -55,7 +55,8 @@ fn chart_name((side, release): Release<'_>) -> Option<String> {
     declared.or_else(|| {
         let name = path.rsplit('/').next().filter(|name| !name.is_empty())?;
         let Some(archive) = name.strip_suffix(".tgz") else { return Some(name.to_owned()) };
-        let is_version = |rest: &str| rest.trim_start_matches('v').split('.').next().is_some_and(|major| major.parse::<u32>().is_ok());
+        let is_version =
+            |rest: &str| rest.trim_start_matches('v').split('.').next().is_some_and(|major| major.parse::<u32>().is_ok());
         let version = archive.match_indices('-').map(|(dash, _)| dash).find(|dash| is_version(&archive[dash + 1..]));
         Some(archive[..version.unwrap_or(archive.len())].to_owned())
     })
@@ -66,7 +67,10 @@ pub(super) fn uninstalls_after_failure(applier: &Applier) -> bool {
     let upgrade = &applier.spec()["upgrade"];
     let remediation = &upgrade["remediation"];
     let remediates = remediation["retries"].as_i64().unwrap_or(0) != 0 || remediation["remediateLastFailure"] == true;
-    applier.is_release() && remediates && remediation["strategy"] == "uninstall" && upgrade["strategy"]["name"] != "RetryOnFailure"
+    applier.is_release()
+        && remediates
+        && remediation["strategy"] == "uninstall"
+        && upgrade["strategy"]["name"] != "RetryOnFailure"
 }
 
 /// Whether an object is a hook that Helm deletes before it creates it for an `install` or `upgrade`.

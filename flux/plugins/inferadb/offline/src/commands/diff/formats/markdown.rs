@@ -127,7 +127,8 @@ fn summary(report: &Report) -> String {
         out.push_str("\n| cluster | created | changed | moved | deleted | orphaned | not compared |\n| --- | --- | --- | --- | --- | --- | --- |\n");
     }
     for (counts, names) in rows {
-        let _ = writeln!(out, "| {} | {} |", escape_markdown(&names.join(", ")), counts.map(|count| count.to_string()).join(" | "));
+        let _ =
+            writeln!(out, "| {} | {} |", escape_markdown(&names.join(", ")), counts.map(|count| count.to_string()).join(" | "));
     }
     out
 }
@@ -155,7 +156,8 @@ fn count(cluster: &ClusterChanges) -> [usize; 6] {
 }
 
 fn not_compared_line(one: &NotCompared) -> String {
-    let mut line = format!("- :x: {} {}: {}\n", code(&one.subject), escape_markdown(&one.describe()), escape_markdown(&one.reason));
+    let mut line =
+        format!("- :x: {} {}: {}\n", code(&one.subject), escape_markdown(&one.describe()), escape_markdown(&one.reason));
     if !one.inputs.is_empty() {
         let _ = writeln!(line, "  - changed: {}", shorten(&one.inputs, code));
     }

@@ -84,8 +84,12 @@ fn escape_diff_line(line: &str) -> String {
 
 fn heading(change: &Change) -> (&'static str, String) {
     let (symbol, color) = match &change.kind {
-        ChangeKind::DeletedWithData | ChangeKind::DeletedAtRisk | ChangeKind::Deleted => ('-', RED),
-        ChangeKind::ScaledDownWithDataLoss | ChangeKind::Reinstalled | ChangeKind::Recreated => ('-', RED),
+        ChangeKind::DeletedWithData
+        | ChangeKind::DeletedAtRisk
+        | ChangeKind::Deleted
+        | ChangeKind::ScaledDownWithDataLoss
+        | ChangeKind::Reinstalled
+        | ChangeKind::Recreated => ('-', RED),
         ChangeKind::Rejected => ('!', YELLOW),
         ChangeKind::MovedWithDataLoss(_) | ChangeKind::MovedAfterDeletion(_) | ChangeKind::MovedAtRisk(_) => ('>', RED),
         ChangeKind::Conflicting(_) => ('!', RED),

@@ -66,10 +66,14 @@ impl<'r> Inputs<'r> {
                     }
                     ("is not rendered", reader.reason.as_str(), self.changed_files(pair, Role::Resource))
                 }
-                Unknown::Everything => ("is not rendered", reader.reason.as_str(), [self.changed_files(pair, Role::Resource), settings].concat()),
-                Unknown::RemoteObjects => {
-                    ("has remote objects", reader.reason.as_str(), [self.changed_files(pair, Role::Instruction), settings].concat())
+                Unknown::Everything => {
+                    ("is not rendered", reader.reason.as_str(), [self.changed_files(pair, Role::Resource), settings].concat())
                 }
+                Unknown::RemoteObjects => (
+                    "has remote objects",
+                    reader.reason.as_str(),
+                    [self.changed_files(pair, Role::Instruction), settings].concat(),
+                ),
                 Unknown::Variables | Unknown::Nothing => match self.replaced_variables(pair, reader.unknown) {
                     files if files.is_empty() => ("has encrypted files", ENCRYPTED, self.opaque_changes(pair)),
                     files => ("has unknown variables", reader.reason.as_str(), files),
@@ -126,7 +130,8 @@ impl<'r> Inputs<'r> {
     pub(super) fn finish(mut self, report: &mut Report) {
         let is_read = |file: &&String| self.read.contains(*file) || file.rsplit('/').next() == Some(".sourceignore");
         let (read, mut unread): (Vec<&String>, Vec<&String>) = self.changed.iter().partition(is_read);
-        let mut note = |text: &'static str, items: Vec<String>| report.notes.extend((!items.is_empty()).then_some(Note { text, items }));
+        let mut note =
+            |text: &'static str, items: Vec<String>| report.notes.extend((!items.is_empty()).then_some(Note { text, items }));
         let releases = std::mem::take(&mut self.releases);
         note("these Helm releases change, but are not rendered (`--releases`)", releases.into_iter().collect());
         // Otherwise, another cluster may read them.
@@ -155,7 +160,9 @@ impl<'r> Inputs<'r> {
             }
         }
         let changed = changed.into_iter().filter(|(_, files)| !files.is_empty());
-        changed.map(|(title, files)| not_compared(title, "is not included by any cluster", unreached::ADVICE, Vec::from_iter(files))).collect()
+        changed
+            .map(|(title, files)| not_compared(title, "is not included by any cluster", unreached::ADVICE, Vec::from_iter(files)))
+            .collect()
     }
 }
 

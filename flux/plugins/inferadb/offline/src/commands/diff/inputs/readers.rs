@@ -61,12 +61,17 @@ fn reader<'c>(side: &Side<'c>, cluster: &Cluster, object: &'c Object, applier: O
     let mut files = Files::new();
     let is_in_revision = add_files(side, cluster, object, &mut files);
     let (unknown, reason) = match applier.map(|applier| (applier, applier.outcome.as_ref().err(), applier.gaps().first())) {
-        None if object.is_helm_release() => (Unknown::Everything, "To compare the objects of charts, pass `--releases auto`.".to_owned()),
-        None => (Unknown::Everything, "Kustomizations in charts and in other clusters are not built. Review their files.".to_owned()),
-        Some((_, Some(error), _)) => (Unknown::Everything, error.to_string()),
-        Some(_) if !is_in_revision => {
-            (Unknown::Everything, "The folder of `--source` is the same for both revisions. Review the source's changes.".to_owned())
+        None if object.is_helm_release() => {
+            (Unknown::Everything, "To compare the objects of charts, pass `--releases auto`.".to_owned())
         }
+        None => {
+            (Unknown::Everything, "Kustomizations in charts and in other clusters are not built. Review their files.".to_owned())
+        }
+        Some((_, Some(error), _)) => (Unknown::Everything, error.to_string()),
+        Some(_) if !is_in_revision => (
+            Unknown::Everything,
+            "The folder of `--source` is the same for both revisions. Review the source's changes.".to_owned(),
+        ),
         Some((applier, _, Some(gap))) if applier.is_complete() => (Unknown::Variables, gap.to_string()),
         Some((_, _, Some(gap))) => (Unknown::RemoteObjects, gap.to_string()),
         Some(_) => (Unknown::Nothing, String::new()),
@@ -119,7 +124,8 @@ fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Fi
         })
     } else {
         // The appliers of a ResourceSet that was built are readers themselves.
-        let is_built = side.appliers.get(&format!("ResourceSet {}", namespaced_name(object))).is_some_and(|one| one.outcome.is_ok());
+        let is_built =
+            side.appliers.get(&format!("ResourceSet {}", namespaced_name(object))).is_some_and(|one| one.outcome.is_ok());
         if object.is(FLUX_OPERATOR_GROUP, "ResourceSet") && !is_built {
             add_template_paths(&side.revision.tree, spec, files);
         }
@@ -127,7 +133,13 @@ fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Fi
     }
 }
 
-fn add_source(side: &Side<'_>, cluster: &Cluster, (source, path): (&str, &str), files: &mut Files, find: impl Fn(&Tree) -> Files) -> bool {
+fn add_source(
+    side: &Side<'_>,
+    cluster: &Cluster,
+    (source, path): (&str, &str),
+    files: &mut Files,
+    find: impl Fn(&Tree) -> Files,
+) -> bool {
     if let Some(artifact) = side.revision.artifact(cluster, source) {
         files.extend(find(&artifact.tree).into_iter().filter_map(|(file, role)| Some((artifact.repository_path(&file)?, role))));
         return true;

@@ -38,7 +38,8 @@ pub(super) fn changed((before, old): (&Side<'_>, &Object), (after, new): (&Side<
             changed.push(source.replacen('/', " ", 1));
         }
     }
-    for reference in [&spec["postBuild"]["substituteFrom"], &spec["valuesFrom"]].into_iter().filter_map(Value::as_array).flatten() {
+    for reference in [&spec["postBuild"]["substituteFrom"], &spec["valuesFrom"]].into_iter().filter_map(Value::as_array).flatten()
+    {
         let (kind, name) = (reference["kind"].as_str().unwrap_or_default(), reference["name"].as_str().unwrap_or_default());
         if old_cluster.config.data(kind, new.namespace(), name) != new_cluster.config.data(kind, new.namespace(), name) {
             changed.push(format!("{kind} {}/{name}", new.namespace()));

@@ -19,7 +19,8 @@ pub(in crate::commands::diff) fn add_submodules(
 ) -> Result<()> {
     let checks_out = |cluster: &Cluster| {
         let sources = cluster.kustomizations.iter().map(|applier| source_of(&applier.object));
-        let mut specs = sources.filter(|source| cluster.sources.has_own_url(source)).filter_map(|source| cluster.sources.spec(&source));
+        let mut specs =
+            sources.filter(|source| cluster.sources.has_own_url(source)).filter_map(|source| cluster.sources.spec(&source));
         specs.any(|spec| spec["recurseSubmodules"] == true)
     };
     if !revision.clusters.iter().any(checks_out) {

@@ -9,8 +9,16 @@ use crate::object::Object;
 /// The kinds, and their immutable fields as `PATH` or `PATH=DEFAULT`.
 const IMMUTABLE: [(&str, &[&str], &[&str]); 19] = [
     ("", &["Secret"], &["type=Opaque"]),
-    ("", &["PersistentVolumeClaim"], &["spec.accessModes", "spec.selector", "spec.volumeMode=Filesystem", "spec.dataSource", "spec.dataSourceRef"]),
-    ("", &["PersistentVolume"], &["spec.volumeMode=Filesystem", "spec.csi", "spec.nfs", "spec.hostPath", "spec.local", "spec.iscsi", "spec.fc"]),
+    (
+        "",
+        &["PersistentVolumeClaim"],
+        &["spec.accessModes", "spec.selector", "spec.volumeMode=Filesystem", "spec.dataSource", "spec.dataSourceRef"],
+    ),
+    (
+        "",
+        &["PersistentVolume"],
+        &["spec.volumeMode=Filesystem", "spec.csi", "spec.nfs", "spec.hostPath", "spec.local", "spec.iscsi", "spec.fc"],
+    ),
     ("", &["ResourceQuota"], &["spec.scopes"]),
     ("apps", &["Deployment", "DaemonSet", "ReplicaSet", "StatefulSet"], &["spec.selector"]),
     ("apps", &["StatefulSet"], &["spec.serviceName", "spec.podManagementPolicy=OrderedReady", "spec.volumeClaimTemplates"]),
@@ -79,10 +87,9 @@ impl Update<'_> {
                 &[("immutable", true), ("data", true), ("binaryData", true), ("stringData", true)]
             }
             // The cluster assigns these if the manifest does not, and the new value may be the assigned one.
-            ("", "PersistentVolumeClaim") => &[
-                ("spec.storageClassName", old["storageClassName"].is_string()),
-                ("spec.volumeName", is_set(&old["volumeName"])),
-            ],
+            ("", "PersistentVolumeClaim") => {
+                &[("spec.storageClassName", old["storageClassName"].is_string()), ("spec.volumeName", is_set(&old["volumeName"]))]
+            }
             ("", "PersistentVolume") => &[("spec.nodeAffinity", is_set(&old["nodeAffinity"]))],
             ("", "Service") if old["type"] != "ExternalName" && new["type"] != "ExternalName" => &[
                 ("spec.clusterIP", new["clusterIP"] == "None" || (is_set(&old["clusterIP"]) && is_set(&new["clusterIP"]))),
@@ -105,7 +112,8 @@ impl Update<'_> {
                 (new? < old?).then_some("spec.resources.requests.storage cannot shrink")
             }
             ("", "Pod") => {
-                let mutable = ["image", "activeDeadlineSeconds", "terminationGracePeriodSeconds", "tolerations", "schedulingGates"];
+                let mutable =
+                    ["image", "activeDeadlineSeconds", "terminationGracePeriodSeconds", "tolerations", "schedulingGates"];
                 self.changes_besides("spec", &mutable).then_some("spec is immutable, except for images and tolerations")
             }
             ("batch", "Job") if self.old.0["spec"]["suspend"] == true => {
