@@ -178,7 +178,7 @@ impl Sources {
     }
 
     /// Returns the ArtifactGenerators that may create an ExternalArtifact.
-    fn generators_of(&self, source: &str) -> impl Iterator<Item = &Object> {
+    pub(crate) fn generators_of(&self, source: &str) -> impl Iterator<Item = &Object> {
         let parts = source.strip_prefix("ExternalArtifact/").and_then(|rest| rest.split_once('/'));
         let may_create = move |generator: &&Object| {
             parts.is_some_and(|(namespace, name)| {

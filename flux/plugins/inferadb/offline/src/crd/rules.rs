@@ -197,11 +197,8 @@ impl<'s> Evaluator<'s> {
         let program = self.program(schema, rule).filter(|program| self.is_within_budget(program, Size::of(new)))?;
         let mut context = self.engine.context();
         context.add_variable_from_value("self", to_cel(self.engine, schema, new, is_root).ok()?);
-        context.add_variable_from_value("oldSelf", to_cel(self.engine, schema, old, is_root).ok()?);
-        if rule.optional_old_self {
-            let optional = self.engine.compile("optional.of(oldSelf)")?.execute(&context).ok()?;
-            context.add_variable_from_value("oldSelf", optional);
-        }
+        let old = to_cel(self.engine, schema, old, is_root).ok()?;
+        context.add_variable_from_value("oldSelf", if rule.optional_old_self { self.engine.some(old)? } else { old });
         match evaluate(&program, &context) {
             Outcome::Valid => Some(true),
             Outcome::Invalid => Some(false),

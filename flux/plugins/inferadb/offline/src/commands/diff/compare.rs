@@ -172,7 +172,8 @@ impl Comparison<'_> {
             }
         }
         for (id, appliers) in before.conflicts.iter().filter(|(id, _)| !after.conflicts.contains_key(*id)) {
-            if changes.not_compared.is_empty() && !changes.objects.iter().any(|change| change.key.id == *id) {
+            let has_failed = |applier: &&Applier| changes.not_compared.iter().any(|one| one.subject == applier.title());
+            if !appliers.iter().any(has_failed) && !changes.objects.iter().any(|change| change.key.id == *id) {
                 changes.notes.push(format!("{id} is no longer applied by both {}", titles(appliers)));
             }
         }

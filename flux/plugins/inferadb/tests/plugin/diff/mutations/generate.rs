@@ -79,6 +79,7 @@ fn parts() -> Vec<Part> {
     let chart = |name: &str, more: &str| format!("apiVersion: v2\nname: {name}\nversion: 1.0.0\nappVersion: {VALUE}\n{more}");
     let generator = "---\napiVersion: source.extensions.fluxcd.io/v1beta1\nkind: ArtifactGenerator\nmetadata: {name: NAME, namespace: flux-system}\nspec:\n  sources: [{alias: repo, kind: GitRepository, name: flux-system}]\n  artifacts: [{name: NAME, copy: [{from: '@repo/NAME/app/**', to: '@artifact/'}]}]\n";
     let set = "apiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSetInputProvider\nmetadata: {name: NAME, namespace: flux-system}\nspec: {type: GitHubPullRequest, url: 'https://git.example.com/a'}\n---\napiVersion: fluxcd.controlplane.io/v1\nkind: ResourceSet\nmetadata: {name: NAME, namespace: flux-system}\nspec:\n  inputsFrom: [{name: NAME}]\n  resourcesTemplate: |\n    kind: Kustomization\n    spec:\n      path: ./NAME/<< inputs.id >>\n";
+    let from_artifact = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: NAME, namespace: flux-system}\nspec: {chartRef: {kind: ExternalArtifact, name: NAME}}\n";
     let tag = "{url: 'https://git.example.com/fleet', ref: {tag: v1}}";
     let part = |objects: String, files| Part { objects, files };
     vec![
@@ -104,12 +105,19 @@ fn parts() -> Vec<Part> {
             one(manifest("a").replace(VALUE, &format!("'${{{VALUE}}}'")), Unknown),
         ),
         part(own(""), one(manifest("a").replace("}\ndata: {value", ", labels: {helm.sh/chart").replace("}\n", "}}\n"), Known)),
-        part(own("  patches: [{target: {name: a}, patch: '[{op: remove, path: /data}]'}]\n"), plain(Nothing)),
+        part(own("  patches: [{target: {name: a}, patch: '- {op: remove, path: /data}'}]\n"), plain(Nothing)),
         part(
             format!("{}---\n{}", own(""), kustomization("NAME-twin", "./NAME/twin", "")),
             vec![("NAME/app/a.yaml", manifest("a"), Some(Known)), ("NAME/twin/a.yaml", manifest("a"), Some(Known))],
         ),
         part(set.to_owned(), plain(Unknown)),
+        part(
+            format!(
+                "{from_artifact}{}",
+                generator.replace("}]}]", "}, {from: '@repo/NAME/more.yaml', to: '@artifact/values.yaml', strategy: Merge}]}]")
+            ),
+            ["NAME/app/values.yaml", "NAME/more.yaml"].map(|path| (path, format!("a: {VALUE}\n"), Some(Unknown))).to_vec(),
+        ),
         part(
             release("chart: ./NAME/chart, valuesFiles: [NAME/values.yaml]"),
             vec![

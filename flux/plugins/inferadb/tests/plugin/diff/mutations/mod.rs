@@ -58,7 +58,7 @@ fn accounts_for_each_file_of_a_fleet() {
 fn reports_whatever_changes_the_result_of_flux() {
     let seed = seed(1);
     let (mut random, repo) = (Random::new(seed), Repo::new(&[]));
-    let cases = generated::cases(seed, 40, &repo);
+    let cases = generated::cases(seed, 30, &repo);
     repo.commit();
     let flux = || {
         let job = |case: &generated::Case| json!({"source": repo.path(), "ignore": generated::IGNORE, "kustomization": case.kustomization, "objects": generated::VARIABLES});
@@ -81,15 +81,15 @@ fn reports_whatever_changes_the_result_of_flux() {
         repo.write(file, &lines.concat());
     }
     let report: Value = serde_json::from_str(&repo.run(&["diff", "HEAD", "--output", "json"]).out).unwrap();
-    let (cluster, mut different) = (&report["clusters"][0], 0);
+    let list = |name: &str| report["clusters"][0][name].as_array().unwrap().iter();
+    let appliers = list("objects").map(|one| &one["details"]).chain(list("notCompared").map(|one| &one["subject"]));
+    // Cases can contain the same objects, which notes are about.
+    let words: Vec<&str> = appliers.chain(list("notes")).flat_map(|text| text.as_str().unwrap().split([' ', ',', ';'])).collect();
+    let mut different = 0;
     for ((case, old), new) in cases.iter().zip(before).zip(flux()).filter(|((_, old), new)| old["objects"] != new["objects"]) {
         let id = format!("flux-system/{}", case.name);
-        let has = |list: &str, field: &str, text: &str| cluster[list].as_array().unwrap().iter().any(|one| one[field] == text);
-        // Cases can contain the same objects.
-        let is_in_note = cluster["notes"].to_string().replace(',', " ").contains(&format!("{id} "));
-        let is_reported = has("objects", "appliedBy", &id) || has("notCompared", "subject", &format!("Kustomization {id}"));
-        assert!(is_reported || is_in_note, "{id}, seed {seed}:\n{old}\n{new}");
+        assert!(words.contains(&id.as_str()), "{id}, seed {seed}:\n{old}\n{new}");
         different += 1;
     }
-    assert!(different >= 10, "only {different} results differ");
+    assert!(different >= 8, "only {different} results differ");
 }

@@ -8,7 +8,7 @@ use crate::commands::diff::changes::{NotCompared, Report};
 use crate::commands::diff::side::Revision;
 use crate::error::Result;
 use crate::fleet::{Cluster, source_of};
-use crate::program::git;
+use crate::git::git;
 
 /// Reports submodules that point to another commit, if a cluster checks them out. No new revision means the working tree.
 pub(in crate::commands::diff) fn add_submodules(
