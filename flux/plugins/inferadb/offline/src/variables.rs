@@ -129,11 +129,11 @@ impl ExternalValues {
         })
     }
 
-    /// Removes the objects of the settings that Flux applies, or returns `None` if there are none. Otherwise, a commit could hide
-    /// what a change of such an object does. Secrets stay, as the settings may have examples for encrypted values.
-    pub(crate) fn without_applied(&self, is_applied: impl Fn(&Object) -> bool) -> Option<Self> {
+    /// Removes the objects of the settings that a cluster defines itself, or returns `None` if there are none. Otherwise, a
+    /// commit could hide what a change of such an object does.
+    pub(crate) fn without_defined(&self, is_defined: impl Fn(&Object) -> bool) -> Option<Self> {
         let (given, declared) = self.objects.split_at_checked(self.from_options)?;
-        let kept = declared.iter().filter(|object| object.is("", "Secret") || !is_applied(object));
+        let kept = declared.iter().filter(|object| !is_defined(object));
         let objects: Vec<Object> = given.iter().chain(kept).cloned().collect();
         (objects.len() < self.objects.len()).then(|| ExternalValues { objects, ..self.clone() })
     }

@@ -17,7 +17,7 @@ use crate::clusters::UnbuiltCluster;
 use crate::error::{Error, Result};
 use crate::flux_version::FluxVersion;
 use crate::location::Location;
-use crate::object::{FLUX_SOURCE_GROUP, Object, ObjectId};
+use crate::object::{FLUX_OPERATOR_GROUP, FLUX_SOURCE_GROUP, Object, ObjectId};
 use crate::parallel::{parallel_map, parallel_map_waiting};
 use crate::progress::Progress;
 use crate::render::Renderer;
@@ -56,8 +56,14 @@ impl Cluster {
         self.kustomizations.iter().chain(&self.releases)
     }
 
-    fn applies(&self, object: &Object) -> bool {
-        let is_same = |other: &Object| other.name() == object.name() && other.id() == object.id();
+    /// Whether the cluster applies an object, and the repository has all that builds need of it. Secrets may be encrypted, and
+    /// most providers fetch their inputs.
+    fn defines(&self, object: &Object) -> bool {
+        let is_partial = |other: &Object| {
+            other.is("", "Secret")
+                || (other.is(FLUX_OPERATOR_GROUP, "ResourceSetInputProvider") && other.0["spec"]["type"] != "Static")
+        };
+        let is_same = |other: &Object| other.name() == object.name() && other.id() == object.id() && !is_partial(other);
         let mut local = self.kustomizations.iter().filter(|kustomization| !kustomization.spec()["kubeConfig"].is_object());
         local.any(|kustomization| kustomization.objects().iter().any(is_same))
     }
@@ -280,7 +286,7 @@ pub(crate) fn build<R: Send>(
     let mut built = parallel_map_waiting(builds, 4, |(index, mut build)| {
         build.run(input, &artifacts, &progress);
         let mut cluster = build.into_cluster();
-        if let Some(external) = input.external.without_applied(|object| cluster.applies(object)) {
+        if let Some(external) = input.external.without_defined(|object| cluster.defines(object)) {
             let input = Input { external: &external, ..*input };
             let mut build = ClusterBuild::start(&clusters[index], FluxVersion::default(), &input, &artifacts);
             build.run(&input, &artifacts, &progress);

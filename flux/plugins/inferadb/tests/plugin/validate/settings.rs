@@ -1,6 +1,6 @@
 //! Objects and variables that exist only in the cluster: `--set`, and `vars` in `.flux-inferadb.yaml`.
 
-use super::manifests::{CLUSTER, STRICT, app, assert_lines, config_map, fleet, report};
+use super::manifests::{CLUSTER, STRICT, app, assert_lines, config_map, fleet, manifest, report};
 use crate::repo::Repo;
 
 const SETTINGS: &str = ".flux-inferadb.yaml";
@@ -58,6 +58,23 @@ fn the_settings_cannot_replace_what_flux_applies() {
     repo.write("by-hand.yaml", &config_map("zone", "ZONE: harmless.example"));
     let built = repo.run(&["build"]).out;
     assert!(built.contains("zone: real.example") && !built.contains("harmless"), "{built}");
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn the_settings_have_the_inputs_that_a_provider_fetches() {
+    let operator = |kind: &str, spec: &str| manifest("fluxcd.controlplane.io/v1", kind, "a", spec);
+    let template = "{apiVersion: v1, kind: Namespace, metadata: {name: \"from-<< inputs.name >>\"}}";
+    let set = operator("ResourceSet", &format!("inputsFrom: [{{name: a}}], resources: [{template}]"));
+    let repo = fleet("");
+    repo.write(SETTINGS, "vars: [by-hand.yaml]\n");
+    repo.write("by-hand.yaml", &(operator("ResourceSetInputProvider", "") + "status: {exportedInputs: [{name: settings}]}\n"));
+    for (spec, expected) in [("type: OCIArtifactTag", "from-settings"), ("type: Static, defaultValues: {name: git}", "from-git")]
+    {
+        repo.write(CLUSTER, &(operator("ResourceSetInputProvider", spec) + &set));
+        let built = repo.run(&["build"]);
+        assert!(built.out.contains(expected), "{built:?}");
+    }
 }
 
 #[test]
