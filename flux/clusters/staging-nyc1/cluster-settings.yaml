@@ -20,6 +20,7 @@ data:
   POD_CIDR: "10.130.0.0/16"
   DNS_ZONE: "staging.inferadb.com"
   DNS_RECORD: "api"
+  ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
   ENGINE_REPLICAS_MIN: "2"
   ENGINE_REPLICAS_MAX: "2"
   CONTROL_REPLICAS_MIN: "2"

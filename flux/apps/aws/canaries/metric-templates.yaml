@@ -39,7 +39,8 @@ spec:
   query: |
     sum(increase(kube_pod_container_status_restarts_total{namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"}[{{ interval }}]))
 ---
-# The 99th percentile of the slowest endpoint, in milliseconds. The engine exports a summary, and only after its first request.
+# The 99th percentile of the route at the gateway, in milliseconds. The engine's own summary omits failed checks and several
+# endpoints. Envoy has no histogram for each pod, so this includes the requests to the primary.
 apiVersion: flagger.app/v1beta1
 kind: MetricTemplate
 metadata:
@@ -50,6 +51,16 @@ spec:
     type: prometheus
     address: http://prometheus-operated.monitoring:9090
   query: |
-    1000 * max(inferadb_api_request_duration_seconds{quantile="0.99", namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"} >= 0)
-    or
-    0 * max(up{namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"} == 1)
+    (
+      histogram_quantile(0.99, sum by (le) (
+        rate(envoy_cluster_upstream_rq_time_bucket{envoy_cluster_name=~"httproute/{{ namespace }}/{{ target }}/.+"}[{{ interval }}])
+      )) >= 0
+      or vector(0)
+    )
+    and on () (
+      label_replace(
+        envoy_cluster_endpoint_rq_total{envoy_cluster_name=~"httproute/{{ namespace }}/{{ target }}/.+"},
+        "pod_ip", "$1", "envoy_endpoint_address", "(.+):[0-9]+"
+      )
+      and on (pod_ip) kube_pod_info{namespace="{{ namespace }}", pod=~"{{ target }}-[a-z0-9]+-[a-z0-9]+"}
+    )

@@ -38,9 +38,12 @@ spec:
       containers:
         - name: control
           image: ghcr.io/inferadb/control # each environment sets the tag
+          args: [--json-logs] # by default, only in production
           env:
             - name: ENVIRONMENT
               value: ${ENVIRONMENT}
+            - name: CONTROL_API_AUDIENCE # the engine addresses its tokens to its MESH__URL. Otherwise, every check answers 503
+              value: http://inferadb-control.inferadb:9092
             - name: INFERADB__CONTROL__LISTEN__HTTP
               value: 0.0.0.0:9090
             - name: INFERADB__CONTROL__LISTEN__MESH

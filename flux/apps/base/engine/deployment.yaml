@@ -41,6 +41,10 @@ spec:
           env:
             - name: ENVIRONMENT
               value: ${ENVIRONMENT}
+            - name: RUST_LOG # `info` writes 1 kB for each check, with its subject and resource
+              value: warn
+            - name: NO_COLOR
+              value: "1"
             - name: INFERADB__ENGINE__LISTEN__HTTP
               value: 0.0.0.0:8080
             - name: INFERADB__ENGINE__LISTEN__GRPC
@@ -59,7 +63,6 @@ spec:
               containerPort: 8081
             - name: mesh # public key and metrics
               containerPort: 8082
-          # The engine's own rate limit also counts probes, and allows each address one request in 16 seconds after a burst.
           startupProbe:
             httpGet:
               path: /startupz
@@ -70,16 +73,13 @@ spec:
             httpGet:
               path: /readyz
               port: http
-            periodSeconds: 20
+            periodSeconds: 5
             timeoutSeconds: 3 # it waits a second for the database
-            failureThreshold: 2
           livenessProbe:
             httpGet:
               path: /livez
               port: http
-              httpHeaders:
-                - { name: X-Forwarded-For, value: 127.0.0.1 } # the rate limit counts it separately from the readiness probe
-            periodSeconds: 20
+            periodSeconds: 10
             timeoutSeconds: 3
           lifecycle:
             preStop:

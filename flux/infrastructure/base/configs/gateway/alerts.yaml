@@ -16,6 +16,19 @@ spec:
           annotations:
             summary: No proxy of the gateway is running
             description: The region does not answer requests. Check the Deployment envoy-public in envoy-gateway-system.
+        # Not 500: the engine answers it for every denial (docs/images.md).
+        - alert: ServiceUnavailable
+          expr: |
+            sum by (envoy_cluster_name) (rate(envoy_cluster_upstream_rq{envoy_cluster_name=~"httproute/inferadb/inferadb-.+", envoy_response_code=~"50[234]"}[5m]))
+            /
+            sum by (envoy_cluster_name) (rate(envoy_cluster_upstream_rq{envoy_cluster_name=~"httproute/inferadb/inferadb-.+"}[5m]))
+            > 0.05
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: A service answers 502, 503 or 504
+            description: "{{ $value | humanizePercentage }} of the requests to {{ $labels.envoy_cluster_name }} fail. Run `flux inferadb smoke`."
     - name: rate-limiting
       rules:
         - alert: HighRateLimitHits

@@ -6,6 +6,7 @@ resources:
   - certificate.yaml
   - gateway.yaml
   - client-traffic.yaml
+  - allowed-clients.yaml
   - redirect.yaml
   - pod-monitors.yaml
   - alerts.yaml
