@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use regex::Regex;
 use serde_json::{Value as Json, json};
 
-use crate::tree::{BuiltObject, built_objects, clusters, files, read, yaml};
+use crate::tree::{BuiltObject, built_objects, clusters, files, read, setting};
 
 pub(crate) const SERVICES: [&str; 3] = ["engine", "control", "dashboard"];
 
 /// An active cluster of each environment.
-const ACTIVE: [&str; 3] = ["dev-local", "staging-nyc1", "prod-nyc1"];
+const ACTIVE: [&str; 4] = ["dev-local", "trial-nyc1", "staging-nyc1", "prod-nyc1"];
 const WITH_CANARIES: [&str; 2] = ["staging-nyc1", "prod-nyc1"];
 
 pub(crate) fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a Json> {
@@ -27,12 +27,12 @@ pub(crate) fn selects(selector: &Json, labels: &Json) -> bool {
     selector["matchLabels"].as_object().into_iter().flatten().all(|(key, value)| labels[key] == *value)
 }
 
-fn list(value: &Json) -> impl Iterator<Item = &Json> {
+pub(crate) fn list(value: &Json) -> impl Iterator<Item = &Json> {
     value.as_array().into_iter().flatten()
 }
 
 /// Returns the cells of the table with this header.
-fn table(page: &str, header: &str) -> Vec<Vec<String>> {
+pub(crate) fn table(page: &str, header: &str) -> Vec<Vec<String>> {
     let text = read(page);
     let rows = text.lines().skip_while(|line| !line.starts_with(header)).skip(2).take_while(|line| line.starts_with('|'));
     rows.map(|row| row.trim_matches('|').split(" | ").map(|cell| cell.trim().replace('`', "")).collect()).collect()
@@ -48,8 +48,7 @@ fn replicas_are_those_of_the_cluster_settings() {
         ("dashboard", "DASHBOARD_REPLICAS", "DASHBOARD_REPLICAS"),
     ];
     for cluster in ACTIVE {
-        let file = yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"));
-        let setting = |name: &str| file["data"][name].as_str().unwrap().to_owned();
+        let setting = |name: &str| setting(cluster, name);
         for (service, minimum, maximum) in settings {
             let (name, range) = (format!("inferadb-{service}"), [minimum, maximum].map(setting));
             let autoscaler = &find(objects, cluster, "HorizontalPodAutoscaler", &name)["spec"];

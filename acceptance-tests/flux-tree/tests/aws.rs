@@ -43,7 +43,12 @@ fn workloads_on_aws_assume_the_documented_roles() {
                 roles.insert([workload, built.namespace(), service_account(built)].map(str::to_owned));
             }
         }
-        let expected = if setting("ACCOUNT_ID").is_empty() { BTreeSet::new() } else { documented_roles() };
+        let mut expected = documented_roles();
+        match setting("ENVIRONMENT") {
+            "dev" => expected.clear(),
+            "trial" => expected.retain(|[workload, ..]| ["ebs-csi-driver", "external-secrets"].contains(&workload.as_str())),
+            _ => {}
+        }
         assert_eq!(roles, expected, "{cluster}");
     }
 }

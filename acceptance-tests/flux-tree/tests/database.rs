@@ -4,15 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
 
-use crate::tree::{BuiltObject, built_objects, clusters, files, yaml};
-
-fn setting(cluster: &str, name: &str) -> String {
-    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name].as_str().unwrap().to_owned()
-}
-
-fn is_on_aws(cluster: &str) -> bool {
-    !setting(cluster, "ACCOUNT_ID").is_empty()
-}
+use crate::tree::{BuiltObject, built_objects, clusters, files, is_full_size, setting, yaml};
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a Json> {
     objects.iter().filter(|built| built.cluster == cluster && built.kind() == kind).map(|built| &built.object).collect()
@@ -30,7 +22,7 @@ fn named<'a>(list: &'a Json, name: &str) -> Option<&'a Json> {
 #[ignore = "needs flux-oracle"]
 fn a_drain_takes_one_process_of_each_class() {
     let objects = built_objects();
-    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
+    for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let nodes: u64 = setting(cluster, "FDB_NODES").parse().unwrap();
         let database = of_kind(objects, cluster, "FoundationDBCluster")[0];
         let budgets = of_kind(objects, cluster, "PodDisruptionBudget");
@@ -48,7 +40,7 @@ fn a_drain_takes_one_process_of_each_class() {
 #[ignore = "needs flux-oracle"]
 fn processes_stay_on_their_nodes() {
     let objects = built_objects();
-    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
+    for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let spec = &of_kind(objects, cluster, "FoundationDBCluster")[0]["spec"];
         assert_eq!(spec["automationOptions"]["podUpdateStrategy"], "Delete", "{cluster}");
         assert_eq!(spec["automationOptions"]["maxConcurrentReplacements"], 1, "{cluster}");
@@ -116,7 +108,7 @@ fn agents_write_to_the_url_that_jobs_read() {
 fn standbys_copy_from_the_only_active_region() {
     let objects = built_objects();
     let is_active = |cluster: &str| setting(cluster, "DATABASE_ROLE") == "active";
-    for cluster in clusters().filter(|cluster| is_on_aws(cluster)) {
+    for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let environment = setting(cluster, "ENVIRONMENT");
         let active: Vec<_> =
             clusters().filter(|other| setting(other, "ENVIRONMENT") == environment && is_active(other)).collect();

@@ -2,7 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::tree::{BuiltObject, built_objects, clusters, read, yaml};
+use crate::tree::{BuiltObject, built_objects, clusters, is_full_size, read, setting, yaml};
 
 fn of_kind<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str) -> Vec<&'a BuiltObject> {
     objects.iter().filter(|built| built.cluster == cluster && built.kind() == kind).collect()
@@ -15,10 +15,6 @@ fn spec<'a>(objects: &'a [BuiltObject], cluster: &str, kind: &str, name: &str) -
 
 fn items(list: &Json) -> impl Iterator<Item = &Json> {
     list.as_array().into_iter().flatten()
-}
-
-fn setting(cluster: &str, name: &str) -> String {
-    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name].as_str().unwrap().to_owned()
 }
 
 /// Returns what follows `NAME =` in the `main.tf` of a cluster's environment.
@@ -77,7 +73,7 @@ fn the_gateway_accepts_what_the_load_balancer_sends() {
 #[ignore = "needs flux-oracle"]
 fn the_dns_health_check_reaches_the_engine() {
     let objects = built_objects();
-    for cluster in clusters().filter(|cluster| setting(cluster, "ENVIRONMENT") != "dev") {
+    for cluster in clusters().filter(|cluster| is_full_size(cluster)) {
         let check = terraform_argument(cluster, "health_check").unwrap();
         let path = check.split("path = \"").nth(1).unwrap().split('"').next().unwrap();
         let mut listeners = items(&spec(objects, cluster, "Gateway", "public")["listeners"]);
@@ -122,6 +118,32 @@ fn only_the_health_check_is_served_for_other_names() {
         }
     }
     assert!(count > 0);
+}
+
+/// Envoy Gateway applies the policy of a Gateway to each route without a `SecurityPolicy` of its own, whatever that contains.
+#[test]
+#[ignore = "needs flux-oracle"]
+fn all_routes_but_the_health_check_admit_only_allowed_clients() {
+    let objects = built_objects();
+    for cluster in clusters() {
+        let allowed: Vec<String> = serde_json::from_str(&setting(cluster, "ALLOWED_CLIENT_CIDRS")).unwrap();
+        let target = |kind: &str, name: &str| json!([{"group": "gateway.networking.k8s.io", "kind": kind, "name": name}]);
+        let rule = json!({"name": "allowed-client-cidrs", "action": "Allow", "principal": {"clientCIDRs": allowed}});
+        let closed = json!({"targetRefs": target("Gateway", "public"), "authorization": {"defaultAction": "Deny", "rules": [rule]}});
+        let open = json!({"targetRefs": target("HTTPRoute", "health-check"), "authorization": {"defaultAction": "Allow"}});
+        let policies = of_kind(objects, cluster, "SecurityPolicy");
+        let actual: Vec<_> = policies.iter().map(|built| (built.kustomization.as_str(), &built.object["spec"])).collect();
+        // `apps` depends on `configs`, so no route exists before the policy.
+        assert_eq!(actual, [("configs", &closed), ("apps", &open)], "{cluster}");
+
+        let gateways: Vec<_> = of_kind(objects, cluster, "Gateway").iter().map(|built| (built.namespace(), built.name())).collect();
+        assert_eq!(gateways, [(policies[0].namespace(), "public")], "{cluster}: the policy must cover every Gateway");
+        let exempt = items(&spec(objects, cluster, "HTTPRoute", "health-check")["rules"]).map(|rule| &rule["matches"]);
+        assert_eq!(exempt.collect::<Vec<_>>(), [&json!([{"path": {"type": "Exact", "value": "/healthz"}}])], "{cluster}");
+        for policy in of_kind(objects, cluster, "ClientTrafficPolicy") {
+            assert!(policy.object["spec"]["clientIPDetection"].is_null(), "{cluster}: clients could forge their address");
+        }
+    }
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value as Json;
 
-use crate::tree::{BuiltObject, built_objects, clusters};
+use crate::tree::{BuiltObject, built_objects, clusters, is_full_size};
 
 /// The pod template of a workload or a CronJob.
 fn pod_template(object: &Json) -> Option<&Json> {
@@ -109,7 +109,7 @@ fn essential_objects_are_never_pruned() {
             ("Kustomization", "operations"),
             ("Kustomization", "sources"),
         ]);
-        if cluster != "dev-local" {
+        if is_full_size(cluster) {
             expected.insert(("FoundationDBBackup", "inferadb-fdb"));
         }
         assert_eq!(protected, expected, "{cluster}");

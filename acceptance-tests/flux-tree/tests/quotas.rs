@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 use crate::tree::{BuiltObject, built_objects, clusters};
 
 /// Parses a Kubernetes quantity into thousandths.
-fn quantity(value: &Json) -> u64 {
+pub(crate) fn quantity(value: &Json) -> u64 {
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let (number, unit) = text.split_at(text.find(|character: char| !character.is_ascii_digit()).unwrap_or(text.len()));
     let factor: u64 = match unit {

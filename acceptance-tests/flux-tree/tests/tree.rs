@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use test_support::{cached, oracle, program, repository};
 
 /// Clusters that must exist. `flux inferadb new-region` adds others.
-pub(crate) const REQUIRED: [&str; 5] = ["dev-local", "prod-nyc1", "prod-sfo1", "staging-nyc1", "staging-sfo1"];
+pub(crate) const REQUIRED: [&str; 6] = ["dev-local", "prod-nyc1", "prod-sfo1", "staging-nyc1", "staging-sfo1", "trial-nyc1"];
 
 /// The names of the directories in `flux/clusters`, sorted.
 pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
@@ -21,6 +21,16 @@ pub(crate) fn clusters() -> impl Iterator<Item = &'static str> {
         names
     });
     clusters.iter().map(String::as_str)
+}
+
+/// Returns a value of a cluster's `cluster-settings.yaml`.
+pub(crate) fn setting(cluster: &str, name: &str) -> String {
+    yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"][name].as_str().unwrap().to_owned()
+}
+
+/// Whether a cluster belongs to staging or production, which have a domain, backups and standby regions.
+pub(crate) fn is_full_size(cluster: &str) -> bool {
+    !["dev", "trial"].contains(&setting(cluster, "ENVIRONMENT").as_str())
 }
 
 /// An object that a Flux Kustomization applies to a cluster.

@@ -85,9 +85,9 @@ func TestDocumentedSwitchRefusesUnsignedImages(t *testing.T) {
 	assert.Equal(t, []string{"Deny", "Fail"}, []string{action(*policy), text(policy.Object, "spec", "failurePolicy")})
 }
 
-func TestKyvernoSurvivesTheLossOfANodeOutsideDev(t *testing.T) {
+func TestKyvernoSurvivesTheLossOfANodeInStagingAndProduction(t *testing.T) {
 	for environment, c := range environments(t) {
-		if environment != "dev" {
+		if environment != "dev" && environment != "trial" {
 			controller := named(t, c.objects("Deployment"), "kyverno-admission-controller")
 			budget := named(t, c.objects("PodDisruptionBudget"), "kyverno-admission-controller")
 			assert.EqualValues(t, 3, controller.Object["spec"].(map[string]any)["replicas"], environment)

@@ -4,7 +4,8 @@ kind: Kustomization
 resources:
   - ../base
   - canaries
-  - external-secrets.yaml
+  - keys
+  - email-secret.yaml
   - network-policies.yaml
 patches:
   - path: email.yaml

@@ -4,10 +4,13 @@ resources:
   - ../aws
 images:
   - name: ghcr.io/inferadb/engine
+    newName: ${IMAGE_REPOSITORY}/engine
     newTag: v1.2.3 # {"$imagepolicy": "flux-system:engine-release:tag"}
   - name: ghcr.io/inferadb/control
+    newName: ${IMAGE_REPOSITORY}/control
     newTag: v1.2.3 # {"$imagepolicy": "flux-system:control-release:tag"}
   - name: ghcr.io/inferadb/dashboard
+    newName: ${IMAGE_REPOSITORY}/dashboard
     newTag: v1.2.3 # {"$imagepolicy": "flux-system:dashboard-release:tag"}
 patches:
   # A patch without `target` would fail in a standby, whose role deletes the Deployment first.

@@ -21,6 +21,7 @@ data:
   DNS_ZONE: "localhost"
   DNS_RECORD: "api"
   ALLOWED_CLIENT_CIDRS: "[\"10.5.0.0/16\",\"10.105.0.0/16\"]"
+  IMAGE_REPOSITORY: "ghcr.io/inferadb"
   ENGINE_REPLICAS_MIN: "1"
   ENGINE_REPLICAS_MAX: "1"
   CONTROL_REPLICAS_MIN: "1"

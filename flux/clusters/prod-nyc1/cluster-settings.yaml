@@ -21,6 +21,7 @@ data:
   DNS_ZONE: "inferadb.com"
   DNS_RECORD: "api"
   ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
+  IMAGE_REPOSITORY: "ghcr.io/inferadb"
   ENGINE_REPLICAS_MIN: "3"
   ENGINE_REPLICAS_MAX: "15"
   CONTROL_REPLICAS_MIN: "2"

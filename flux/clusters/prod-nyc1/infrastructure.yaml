@@ -73,6 +73,10 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
+      # The name of the load balancer in a cluster without a domain. It is not in Git, because AWS chooses it.
+      - kind: ConfigMap
+        name: cluster-address
+        optional: true
       # Settings that must not be in Git, which `operations` reads from the secret store. Until then, defaults apply.
       - kind: Secret
         name: cluster-secrets

@@ -42,5 +42,6 @@ module "stack" {
     file("${local.patches}/${var.regions[each.key].talos_patches}/dev/single-node.yaml"),
   ]
 
-  settings = var.settings
+  image_repository = var.image_repository
+  settings         = var.settings
 }

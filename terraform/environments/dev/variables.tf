@@ -60,6 +60,12 @@ variable "load_balancer_image" {
   default     = null
 }
 
+variable "image_repository" {
+  description = "Registry and path of the images `engine`, `control` and `dashboard`. Defaults to `ghcr.io/inferadb`."
+  type        = string
+  default     = null
+}
+
 variable "settings" {
   description = "Settings of the environment for the output `cluster_settings`, in addition to those that Terraform derives."
   type        = map(string)

@@ -18,6 +18,9 @@ single_nat_gateway = false
 dns_zone   = "inferadb.com"
 dns_record = "api"
 
+# A placeholder that admits nobody.
+allowed_client_cidrs = ["192.0.2.0/24"]
+
 control_plane = { count = 3, machine_type = "medium" }
 worker_pools = {
   general  = { count = 3, machine_type = "medium" }

@@ -34,7 +34,7 @@ module "region" {
   topology               = "private"
   single_nat_gateway     = var.single_nat_gateway
   public_ingress         = true
-  ingress_proxy_protocol = true # for rate limits per client
+  ingress_proxy_protocol = true # the gateway admits and limits clients by their address
   dns                    = local.dns[each.key]
 }
 
@@ -102,7 +102,9 @@ module "stack" {
     file("${local.patches}/production/talos-api-access.yaml"),
   ]
 
-  active_region       = { name = local.active_region, service_cidr = var.regions[local.active_region].service_cidr }
-  settings            = var.settings
-  deletion_protection = var.deletion_protection
+  active_region        = { name = local.active_region, service_cidr = var.regions[local.active_region].service_cidr }
+  allowed_client_cidrs = var.allowed_client_cidrs
+  image_repository     = var.image_repository
+  settings             = var.settings
+  deletion_protection  = var.deletion_protection
 }

@@ -62,6 +62,12 @@ variable "dns_record" {
   type        = string
 }
 
+variable "allowed_client_cidrs" {
+  description = "CIDR blocks of the clients that the gateway admits to all routes but `/healthz`. List only clients that you trust: see docs/images.md."
+  type        = list(string)
+  nullable    = false
+}
+
 variable "single_nat_gateway" {
   description = "Whether each region has one NAT gateway instead of one in each zone. This costs less, but no node reaches the internet while that zone has an outage."
   type        = bool
@@ -201,6 +207,12 @@ variable "active_region" {
     condition     = var.active_region == null ? true : contains(keys(var.regions), var.active_region)
     error_message = "`active_region` must be one of `regions`."
   }
+}
+
+variable "image_repository" {
+  description = "Registry and path of the images `engine`, `control` and `dashboard`. Defaults to `ghcr.io/inferadb`."
+  type        = string
+  default     = null
 }
 
 variable "settings" {

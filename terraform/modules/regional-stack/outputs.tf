@@ -88,20 +88,22 @@ output "cluster_settings" {
   value = merge(
     var.settings,
     {
-      CLUSTER_NAME        = var.cluster_name
-      DATABASE_ROLE       = try(var.active_region.name, var.region.name) == var.region.name ? "active" : "standby"
-      ACTIVE_REGION_DNS   = cidrhost(try(var.active_region.service_cidr, var.service_cidr), 10) # Talos' address for CoreDNS
-      ENVIRONMENT         = var.environment
-      REGION              = var.region.name
-      ACCOUNT_ID          = var.region.provider_type == "aws" ? local.region.account_id : ""
-      PROVIDER_REGION     = var.region.provider_region
-      POD_CIDR            = var.pod_cidr
-      DNS_ZONE            = try(var.dns.zone, "localhost")
-      DNS_RECORD          = try(var.dns.record, "api")
-      FDB_REDUNDANCY_MODE = var.fdb_redundancy_mode
-      FDB_NODES           = tostring(try(var.worker_pools.database.count, 1))
-      FDB_BACKUP_BUCKET   = var.backup == null ? "" : one(module.backup[*].bucket)
-      FDB_BACKUP_URL      = var.backup == null ? "" : one(module.backup[*].url)
+      CLUSTER_NAME         = var.cluster_name
+      DATABASE_ROLE        = try(var.active_region.name, var.region.name) == var.region.name ? "active" : "standby"
+      ACTIVE_REGION_DNS    = cidrhost(try(var.active_region.service_cidr, var.service_cidr), 10) # Talos' address for CoreDNS
+      ENVIRONMENT          = var.environment
+      REGION               = var.region.name
+      ACCOUNT_ID           = var.region.provider_type == "aws" ? local.region.account_id : ""
+      PROVIDER_REGION      = var.region.provider_region
+      POD_CIDR             = var.pod_cidr
+      DNS_ZONE             = try(var.dns.zone, "localhost")
+      DNS_RECORD           = try(var.dns.record, "api")
+      ALLOWED_CLIENT_CIDRS = jsonencode(var.allowed_client_cidrs == null ? tolist([var.cidr_block, var.pod_cidr]) : var.allowed_client_cidrs)
+      IMAGE_REPOSITORY     = var.image_repository
+      FDB_REDUNDANCY_MODE  = var.fdb_redundancy_mode
+      FDB_NODES            = tostring(try(var.worker_pools.database.count, 1))
+      FDB_BACKUP_BUCKET    = var.backup == null ? "" : one(module.backup[*].bucket)
+      FDB_BACKUP_URL       = var.backup == null ? "" : one(module.backup[*].url)
     },
   )
 }

@@ -376,6 +376,30 @@ variable "restore_from" {
 # General
 ################################################################################
 
+variable "allowed_client_cidrs" {
+  description = "CIDR blocks of the clients that the gateway admits to all routes but `/healthz`. Defaults to `cidr_block` and `pod_cidr`. It only affects `cluster_settings`."
+  type        = list(string)
+  default     = null
+
+  validation {
+    condition     = var.allowed_client_cidrs == null ? true : length(var.allowed_client_cidrs) > 0 && alltrue([for block in var.allowed_client_cidrs : can(cidrnetmask(block))])
+    error_message = "`allowed_client_cidrs` must contain at least one IPv4 CIDR block, such as `203.0.113.7/32`, and nothing else."
+  }
+}
+
+variable "image_repository" {
+  description = "Registry and path of the images `engine`, `control` and `dashboard`. It only affects `cluster_settings`."
+  type        = string
+  default     = "ghcr.io/inferadb"
+  nullable    = false
+
+  # Clusters admit every image with this prefix, so a registry alone would admit all of its publishers.
+  validation {
+    condition     = can(regex("^[a-z0-9-]+(\\.[a-z0-9-]+)+(:[0-9]+)?(/[a-z0-9]([a-z0-9._-]*[a-z0-9])?)+$", var.image_repository))
+    error_message = "`image_repository` must be a registry and a path in lowercase, without a slash at the end, such as `ghcr.io/example`."
+  }
+}
+
 variable "active_region" {
   description = "Name and service CIDR block of the region whose database accepts writes. All other regions are standbys. Defaults to this region. It only affects `cluster_settings`."
   type        = object({ name = string, service_cidr = string })

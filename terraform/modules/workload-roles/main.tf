@@ -12,11 +12,11 @@ locals {
 
   service_accounts = merge(
     {
-      cert-manager       = { namespace = "cert-manager", name = "cert-manager" }
-      cluster-autoscaler = { namespace = "cluster-autoscaler", name = "cluster-autoscaler" }
-      ebs-csi-driver     = { namespace = "ebs-csi-driver", name = "ebs-csi-controller" }
-      external-secrets   = { namespace = "external-secrets", name = "external-secrets" }
+      ebs-csi-driver   = { namespace = "ebs-csi-driver", name = "ebs-csi-controller" }
+      external-secrets = { namespace = "external-secrets", name = "external-secrets" }
     },
+    var.dns_zone == null ? {} : { cert-manager = { namespace = "cert-manager", name = "cert-manager" } },
+    var.autoscaling ? { cluster-autoscaler = { namespace = "cluster-autoscaler", name = "cluster-autoscaler" } } : {},
     var.etcd_snapshot_bucket == null ? {} : { etcd-snapshots = { namespace = "etcd-snapshots", name = "etcd-snapshots" } },
     var.backup_bucket == null ? {} : { for name in ["fdb-backup", "fdb-operator"] : name => { namespace = "inferadb", name = name } },
   )
@@ -37,7 +37,7 @@ locals {
         Condition = {
           "ForAllValues:StringEquals" = { "route53:ChangeResourceRecordSetsRecordTypes" = ["TXT"] }
           "ForAllValues:StringLike" = {
-            "route53:ChangeResourceRecordSetsNormalizedRecordNames" = ["_acme-challenge.${var.dns_zone}", "_acme-challenge.*.${var.dns_zone}"]
+            "route53:ChangeResourceRecordSetsNormalizedRecordNames" = ["_acme-challenge.${local.dns_zone}", "_acme-challenge.*.${local.dns_zone}"]
           }
         }
       },
@@ -156,7 +156,8 @@ locals {
     },
   ]
 
-  # Without a bucket, its role does not exist.
+  # Without a zone or a bucket, its role does not exist.
+  dns_zone             = coalesce(var.dns_zone, "none")
   backup_bucket        = "${local.s3}:${coalesce(var.backup_bucket, "none")}"
   etcd_snapshot_bucket = "${local.s3}:${coalesce(var.etcd_snapshot_bucket, "none")}"
 }

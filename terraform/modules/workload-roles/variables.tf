@@ -49,13 +49,20 @@ variable "oidc_provider_arn" {
 }
 
 variable "dns_zone" {
-  description = "Domain of the DNS zone in which cert-manager can create challenge records."
+  description = "Domain of the DNS zone in which cert-manager can create challenge records, or `null` for no role `cert-manager`."
   type        = string
 
   validation {
-    condition     = can(regex("^([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)+[a-z]{2,}$", var.dns_zone))
+    condition     = var.dns_zone == null || can(regex("^([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)+[a-z]{2,}$", var.dns_zone))
     error_message = "`dns_zone` must be a lowercase domain without a trailing dot, such as `inferadb.com`."
   }
+}
+
+variable "autoscaling" {
+  description = "Whether to create the role `cluster-autoscaler`."
+  type        = bool
+  default     = true
+  nullable    = false
 }
 
 variable "backup_bucket" {

@@ -157,7 +157,7 @@ impl<'a> Run<'a> {
     fn flux_live(&self) -> Result<()> {
         let (sh, root) = (self.sh, self.sh.current_dir());
         let definitions = flux::schemas(sh)?.join("crd-manifests");
-        let clusters = sh.var("CLUSTERS").unwrap_or_else(|_| "dev-local prod-nyc1".to_owned());
+        let clusters = sh.var("CLUSTERS").unwrap_or_else(|_| "dev-local trial-nyc1 prod-nyc1".to_owned());
         let test = cmd!(sh, ".build/bin/flux-live -test.v -test.timeout=30m -repository {root} -build {root}/.build");
         Ok(test.arg("-definitions").arg(definitions).args(["-clusters", &clusters]).quiet().run()?)
     }

@@ -3,5 +3,5 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - pod-identity-webhook
-  - secret-store.yaml
+  - secret-store
   - tailscale-proxy-class.yaml

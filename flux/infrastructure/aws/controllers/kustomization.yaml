@@ -5,11 +5,11 @@ resources:
   - admission-policies
   - cluster-autoscaler
   - ebs-csi-driver
-  - external-secrets
   - node-termination-handler
   - tailscale-operator
+components:
+  - external-secrets
 patches:
-  - path: external-secrets/role.yaml
   # The role for DNS challenges. cert-manager mounts its token itself, because the pod identity webhook needs a certificate from
   # it.
   - patch: |

@@ -3,7 +3,7 @@ apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
   - ../../../components/fdb-backup-credentials/script
-  - ca.yaml
+  - ca
   - network-policies.yaml
 patches:
   - path: backup-credentials.yaml

@@ -1,5 +1,7 @@
-# Lets external-secrets read AWS Secrets Manager. ../kustomization.yaml applies role.yaml.
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
+# Lets external-secrets read AWS Secrets Manager. A component, because it patches the base.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
 resources:
   - network-policies.yaml
+patches:
+  - path: role.yaml

@@ -16,6 +16,7 @@ spec:
     - name: allowed
       expression: >-
         [
+          '${IMAGE_REPOSITORY}/',
           'docker.io/envoyproxy/',
           'docker.io/foundationdb/',
           'docker.io/library/',
@@ -25,7 +26,6 @@ spec:
           'ghcr.io/alex1989hu/kubelet-serving-cert-approver:',
           'ghcr.io/external-secrets/',
           'ghcr.io/fluxcd/',
-          'ghcr.io/inferadb/',
           'ghcr.io/siderolabs/',
           'mirror.gcr.io/aquasec/',
           'public.ecr.aws/aws-cli/',

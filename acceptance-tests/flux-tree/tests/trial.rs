@@ -1,0 +1,80 @@
+//! The trial fits on its only worker, and needs no domain, Tailscale or SMTP.
+
+use std::collections::BTreeSet;
+
+use regex::Regex;
+use serde_json::{Value as Json, json};
+
+use crate::apps::{find, list};
+use crate::quotas::quantity;
+use crate::tree::{BuiltObject, built_objects, read};
+
+const CLUSTER: &str = "trial-nyc1";
+
+fn objects() -> impl Iterator<Item = &'static BuiltObject> {
+    built_objects().iter().filter(|built| built.cluster == CLUSTER)
+}
+
+/// Sums all requests for a resource in an object, in thousandths. Init containers and jobs count as if they kept running.
+fn requests(value: &Json, resource: &str) -> u64 {
+    match value {
+        Json::Array(items) => items.iter().map(|item| requests(item, resource)).sum(),
+        Json::Object(fields) => {
+            let own = value["resources"]["requests"].get(resource).map_or(0, quantity);
+            let processes = fields.get("processCounts").and_then(Json::as_object);
+            let processes = processes.map(|counts| counts.values().filter_map(Json::as_u64).sum());
+            let copies = processes.or(value["replicas"].as_u64()).or(value["replicaCount"].as_u64()).unwrap_or(1);
+            copies * (own + fields.values().map(|field| requests(field, resource)).sum::<u64>())
+        }
+        _ => 0,
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn all_pods_fit_on_one_worker() {
+    let values = read("terraform/environments/trial/terraform.tfvars");
+    assert!(values.contains("worker_pools = {\n  general = { count = 1, machine_type = \"medium\" }\n}"), "adjust this test");
+    // A t3.xlarge, without what Talos and the kubelet reserve.
+    let allocatable = json!({"cpu": "3950m", "memory": "15000Mi"});
+    // Pods whose requests are not in the tree: Flux' controllers, CoreDNS and the defaults of charts.
+    let others = json!({"cpu": "1200m", "memory": "2Gi"});
+    for resource in ["cpu", "memory"] {
+        let in_tree: u64 = objects().map(|built| requests(&built.object, resource)).sum();
+        let (needed, available) = (in_tree + quantity(&others[resource]), quantity(&allocatable[resource]));
+        println!("{resource}: {in_tree} in the tree, {needed} of {available}");
+        assert!(in_tree > available / 10, "{resource}: only {in_tree} was found");
+        assert!(needed <= available, "{resource}: the pods need {needed} thousandths, but the worker has {available}");
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn needs_no_other_account_or_secret() {
+    let secrets = objects().filter(|built| built.kind() == "ExternalSecret").flat_map(|built| list(&built.object["spec"]["data"]));
+    let keys: BTreeSet<_> = secrets.map(|entry| entry["remoteRef"]["key"].as_str().unwrap()).collect();
+    assert_eq!(keys, BTreeSet::from(["control", "engine", "foundationdb-ca"]));
+    let services = Regex::new(r#"smtp_|EMAIL__|tailscale\.com|"acme"|route53"#).unwrap();
+    for built in objects() {
+        assert!(!services.is_match(&built.object.to_string()), "{} {}", built.kind(), built.name());
+    }
+}
+
+#[test]
+#[ignore = "needs flux-oracle"]
+fn the_name_of_the_load_balancer_replaces_the_committed_one() {
+    let name = "api.localhost";
+    let users = objects().filter(|built| built.object.to_string().contains(name));
+    let users: BTreeSet<_> = users.map(|built| built.kustomization.as_str()).collect();
+    assert!(!users.is_empty());
+    for user in users {
+        let sources = &find(built_objects(), CLUSTER, "Kustomization", user)["spec"]["postBuild"]["substituteFrom"];
+        let position = |name: &str| list(sources).position(|source| source["name"] == name);
+        assert!(position("cluster-address") > position("cluster-settings"), "{user}: the later source wins");
+    }
+    let certificate = &find(built_objects(), CLUSTER, "Certificate", "public")["spec"];
+    assert_eq!((&certificate["dnsNames"], &certificate["commonName"]), (&json!([name]), &Json::Null));
+    let issuer = find(built_objects(), CLUSTER, "ClusterIssuer", certificate["issuerRef"]["name"].as_str().unwrap());
+    let authority = &find(built_objects(), CLUSTER, "Certificate", "cluster-ca")["spec"];
+    assert_eq!((&authority["isCA"], &authority["secretName"]), (&json!(true), &issuer["spec"]["ca"]["secretName"]));
+}

@@ -1,0 +1,15 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../without-canaries
+  - ../aws/keys
+images:
+  - name: ghcr.io/inferadb/engine
+    newName: ${IMAGE_REPOSITORY}/engine
+    newTag: a31e3c3
+  - name: ghcr.io/inferadb/control
+    newName: ${IMAGE_REPOSITORY}/control
+    newTag: 1f3c7a2
+  - name: ghcr.io/inferadb/dashboard
+    newName: ${IMAGE_REPOSITORY}/dashboard
+    newTag: 42ef251

@@ -1,0 +1,38 @@
+# Everything that differs between clusters. Manifests can use each setting as a variable.
+# The values come from Terraform's output `cluster_settings`.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: cluster-settings
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # every Kustomization needs it
+  labels:
+    reconcile.fluxcd.io/watch: Enabled # changes trigger a reconciliation
+data:
+  CLUSTER_NAME: "trial-nyc1"
+  DATABASE_ROLE: "active"
+  ACTIVE_REGION_DNS: "10.206.0.10"
+  ENVIRONMENT: "trial"
+  REGION: "nyc1"
+  ACCOUNT_ID: "123456789012"
+  PROVIDER_REGION: "us-east-1"
+  POD_CIDR: "10.106.0.0/16"
+  DNS_ZONE: "localhost"
+  DNS_RECORD: "api"
+  ALLOWED_CLIENT_CIDRS: "[\"192.0.2.0/24\"]"
+  IMAGE_REPOSITORY: "ghcr.io/inferadb"
+  ENGINE_REPLICAS_MIN: "1"
+  ENGINE_REPLICAS_MAX: "1"
+  CONTROL_REPLICAS_MIN: "1"
+  CONTROL_REPLICAS_MAX: "1"
+  DASHBOARD_REPLICAS: "1"
+  FDB_REDUNDANCY_MODE: "single"
+  FDB_NODES: "1"
+  FDB_VOLUME_SIZE: "8Gi"
+  FDB_BACKUP_BUCKET: ""
+  FDB_BACKUP_URL: ""
+  FDB_BACKUP_SNAPSHOT_SECONDS: "0"
+  FDB_BACKUP_RETENTION_DAYS: "0"
+  TLS_ISSUER: "cluster-ca"
+  SECRET_STORE: "trial"

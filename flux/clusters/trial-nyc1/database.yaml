@@ -1,0 +1,41 @@
+# FoundationDB, with its backups and replication.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: database
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/database/ENVIRONMENT
+  components:
+    - ../roles/DATABASE_ROLE
+  dependsOn:
+    - name: configs
+  interval: 1h
+  retryInterval: 1m
+  timeout: 20m
+  prune: true
+  # Only the database itself: a problem with backups or replication has alerts, and must not block `apps`.
+  healthChecks:
+    - apiVersion: apps.foundationdb.org/v1beta2
+      kind: FoundationDBCluster
+      name: inferadb-fdb
+      namespace: inferadb
+  healthCheckExprs:
+    # It has no conditions. Do not wait for `generations.reconciled`: during an upgrade, the operator waits for the clients in
+    # `apps`.
+    - apiVersion: apps.foundationdb.org/v1beta2
+      kind: FoundationDBCluster
+      current: has(status.health) && has(status.health.available) && status.health.available
+  sourceRef:
+    kind: SYNC_KIND # replaced in kustomization.yaml
+    name: flux-system
+  decryption:
+    provider: sops
+    secretRef:
+      name: sops-age
+  postBuild:
+    substituteFrom:
+      - kind: ConfigMap
+        name: cluster-settings

@@ -1,0 +1,55 @@
+# Flux as flux-operator installs it, and the directory that it syncs. Only `sync` and patches for its source differ between
+# clusters.
+apiVersion: fluxcd.controlplane.io/v1
+kind: FluxInstance
+metadata:
+  name: flux
+  namespace: flux-system
+  annotations:
+    fluxcd.controlplane.io/reconcileEvery: 1h
+    fluxcd.controlplane.io/reconcileTimeout: 5m
+    kustomize.toolkit.fluxcd.io/prune: disabled # or Flux could uninstall itself
+spec:
+  distribution:
+    # Without `artifact`, the operator uses the manifests in its own image.
+    version: 2.9.5
+    registry: ghcr.io/fluxcd
+  components:
+    - source-controller
+    - kustomize-controller
+    - helm-controller
+    - notification-controller
+    - image-reflector-controller
+    - image-automation-controller
+  cluster:
+    type: kubernetes
+    size: small
+    networkPolicy: false # its policies allow all egress; ours is in infrastructure/base/controllers/network-policies
+  sync:
+    kind: GitRepository
+    url: https://github.com/inferadb/deploy.git
+    ref: refs/heads/main
+    path: flux/clusters/trial-nyc1
+    pullSecret: flux-system
+  kustomize:
+    patches:
+      - target:
+          kind: Deployment
+          name: kustomize-controller
+        # Without the feature gate, a fix waits until the health checks of the broken revision time out.
+        # A commit waits for one retry at each of the four dependencies of `apps`. The size `small` retries every 10 seconds.
+        patch: |
+          - op: add
+            path: /spec/template/spec/containers/0/args/-
+            value: --feature-gates=CancelHealthCheckOnNewRevision=true
+          - op: add
+            path: /spec/template/spec/containers/0/args/-
+            value: --requeue-dependency=5s
+      - target:
+          kind: Deployment
+          name: helm-controller
+        # It installs five charts at a time, and several have megabytes of definitions. The size `small` allows 512Mi.
+        patch: |
+          - op: add
+            path: /spec/template/spec/containers/0/resources/limits/memory
+            value: 1Gi

@@ -1,0 +1,83 @@
+# Controllers with their custom resource definitions, then the resources that need them.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: controllers
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/infrastructure/ENVIRONMENT/controllers
+  dependsOn:
+    - name: sources
+  interval: 1h
+  retryInterval: 1m
+  timeout: 15m
+  prune: true
+  wait: true
+  sourceRef:
+    kind: SYNC_KIND # replaced in kustomization.yaml
+    name: flux-system
+  decryption:
+    provider: sops
+    secretRef:
+      name: sops-age
+  postBuild:
+    substituteFrom:
+      - kind: ConfigMap
+        name: cluster-settings
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: configs
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/infrastructure/ENVIRONMENT/configs
+  dependsOn:
+    - name: controllers
+  interval: 1h
+  retryInterval: 1m
+  timeout: 5m
+  prune: true
+  wait: true
+  sourceRef:
+    kind: SYNC_KIND # replaced in kustomization.yaml
+    name: flux-system
+  healthCheckExprs:
+    # An outage of the secret store must not stop deployments. An alert reports it.
+    - apiVersion: external-secrets.io/v1
+      kind: ClusterSecretStore
+      current: "true"
+    # Only wait for the first copy: the Secret stays when a refresh fails.
+    - apiVersion: external-secrets.io/v1
+      kind: ExternalSecret
+      current: has(status.syncedResourceVersion) || status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+    # Issuers need an account with the certificate authority before they can issue certificates.
+    - apiVersion: cert-manager.io/v1
+      kind: ClusterIssuer
+      current: status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+      # A CA issuer reports ErrGetKeyPair until its Secret exists, which the same Kustomization creates.
+      failed: status.conditions.exists(c, c.type == 'Ready' && c.status == 'False' && c.reason != 'ErrGetKeyPair')
+    # Gateways have no condition `Ready`, so Flux would not wait for the proxies.
+    - apiVersion: gateway.networking.k8s.io/v1
+      kind: Gateway
+      current: status.conditions.exists(c, c.type == 'Programmed' && c.status == 'True' && c.observedGeneration == metadata.generation)
+  decryption:
+    provider: sops
+    secretRef:
+      name: sops-age
+  postBuild:
+    substituteFrom:
+      - kind: ConfigMap
+        name: cluster-settings
+      # The name of the load balancer in a cluster without a domain. It is not in Git, because AWS chooses it.
+      - kind: ConfigMap
+        name: cluster-address
+        optional: true
+      # Settings that must not be in Git, which `operations` reads from the secret store. Until then, defaults apply.
+      - kind: Secret
+        name: cluster-secrets
+        optional: true

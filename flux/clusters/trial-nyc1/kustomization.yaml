@@ -1,0 +1,53 @@
+# The root of the cluster: it contains the Kustomizations that Flux applies next.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - cluster-settings.yaml
+  - flux-system/flux-instance.yaml
+  - sources.yaml
+  - infrastructure.yaml
+  - database.yaml
+  - apps.yaml
+  - operations.yaml
+# kustomize replaces these values, not Flux: Flux substitutes from the ConfigMap in the cluster, so a commit that adds a setting
+# and uses it here could never be applied.
+replacements:
+  - source:
+      kind: ConfigMap
+      name: cluster-settings
+      fieldPath: data.ENVIRONMENT
+    targets: # flux/infrastructure/ENVIRONMENT/…, flux/database/ENVIRONMENT, flux/apps/ENVIRONMENT
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+        reject:
+          - name: sources
+        fieldPaths:
+          - spec.path
+        options:
+          delimiter: /
+          index: 3
+  - source:
+      kind: ConfigMap
+      name: cluster-settings
+      fieldPath: data.DATABASE_ROLE
+    targets: # ../roles/DATABASE_ROLE
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: database|apps
+        fieldPaths:
+          - spec.components.0
+        options:
+          delimiter: /
+          index: 2
+  - source:
+      kind: FluxInstance
+      name: flux
+      fieldPath: spec.sync.kind
+    targets:
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+        fieldPaths:
+          - spec.sourceRef.kind

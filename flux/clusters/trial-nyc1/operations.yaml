@@ -1,0 +1,25 @@
+# Monitors, and the credentials for alerts, snapshots and Tailscale. Nothing depends on it, so a missing secret blocks nothing
+# else.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: operations
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/infrastructure/ENVIRONMENT/operations
+  dependsOn:
+    - name: configs
+  interval: 1h
+  retryInterval: 5m
+  timeout: 2m
+  prune: true
+  wait: true
+  sourceRef:
+    kind: SYNC_KIND # replaced in kustomization.yaml
+    name: flux-system
+  postBuild:
+    substituteFrom:
+      - kind: ConfigMap
+        name: cluster-settings

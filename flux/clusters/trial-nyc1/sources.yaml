@@ -1,0 +1,18 @@
+# Helm charts.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: sources
+  namespace: flux-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
+spec:
+  path: ./flux/infrastructure/base/sources
+  interval: 1h
+  retryInterval: 1m
+  timeout: 5m
+  prune: true
+  wait: true
+  sourceRef:
+    kind: SYNC_KIND # replaced in kustomization.yaml
+    name: flux-system

@@ -1,0 +1,5 @@
+# One copy of the data, and no backups.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../base

@@ -1,0 +1,16 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../base/configs
+  - ../../aws/configs/secret-store
+  - ../../aws/foundationdb-operator/ca
+  - issuer.yaml
+patches:
+  - path: gateway.yaml
+  # The name of a load balancer can be longer than the 64 characters of a common name.
+  - target:
+      kind: Certificate
+      name: public
+    patch: |
+      - op: remove
+        path: /spec/commonName

@@ -1,0 +1,14 @@
+# Fits the largest rollout, with room for pods that are terminating: ../../README.md#raise-the-quota
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: inferadb
+  namespace: inferadb
+spec:
+  hard:
+    pods: "25"
+    requests.cpu: "4"
+    requests.memory: 8Gi
+    limits.memory: 24Gi
+    persistentvolumeclaims: "6"
+    requests.storage: 48Gi

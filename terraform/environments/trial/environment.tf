@@ -1,0 +1,4 @@
+locals {
+  environment    = "trial"
+  cluster_prefix = "trial"
+}

@@ -1,0 +1,105 @@
+variable "allowed_account_ids" {
+  description = "AWS accounts that Terraform can use. With credentials of another account, it stops without any changes. Defaults to all accounts."
+  type        = list(string)
+  default     = null
+}
+
+variable "regions" {
+  description = "The region, by its name in `regions.tf`, with the CIDR blocks of its network, pods and services. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets."
+  type = map(object({
+    cidr_block      = string
+    pod_cidr        = string
+    service_cidr    = string
+    talos_patches   = optional(string, "since-v1.14")
+    oidc_issuer_url = optional(string)
+  }))
+
+  validation {
+    condition     = length(var.regions) == 1 && alltrue([for name in keys(var.regions) : contains(keys(local.known_regions), name)])
+    error_message = "A trial has one region. Choose one of ${join(", ", keys(local.known_regions))}, or use staging for more."
+  }
+}
+
+variable "allowed_client_cidrs" {
+  description = "CIDR blocks allowed to reach the ingress load balancer and InferaDB, such as your own address with `/32`. List only clients that you trust: see docs/images.md."
+  type        = list(string)
+  nullable    = false
+
+  validation {
+    condition     = length(var.allowed_client_cidrs) > 0
+    error_message = "`allowed_client_cidrs` is empty. Add your own address, such as `203.0.113.7/32`."
+  }
+}
+
+variable "kubernetes_api_allowed_cidrs" {
+  description = "CIDR blocks allowed to reach the Kubernetes API. Include the machine that runs Terraform. Defaults to `allowed_client_cidrs`."
+  type        = list(string)
+  default     = []
+  nullable    = false
+}
+
+variable "talos_api_allowed_cidrs" {
+  description = "CIDR blocks allowed to reach the Talos API. Include the machine that runs Terraform. Defaults to `allowed_client_cidrs`."
+  type        = list(string)
+  default     = []
+  nullable    = false
+}
+
+variable "permissions_boundary" {
+  description = "ARN of the policy that limits the permissions of the IAM roles of nodes, pods, backup replication and subnet routers."
+  type        = string
+  default     = null
+}
+
+variable "control_plane" {
+  description = "Control-plane nodes."
+  type = object({
+    count        = number
+    machine_type = string
+    disk_size    = optional(number)
+  })
+}
+
+variable "worker_pools" {
+  description = "Worker pools by name."
+  type = map(object({
+    count        = number
+    machine_type = string
+    disk_size    = optional(number)
+  }))
+}
+
+variable "fdb_redundancy_mode" {
+  description = "FoundationDB's redundancy mode: `single`, `double`, `triple` or `three_data_hall`."
+  type        = string
+}
+
+variable "talos_version" {
+  description = "Talos version."
+  type        = string
+}
+
+variable "kubernetes_version" {
+  description = "Kubernetes version."
+  type        = string
+}
+
+variable "image_repository" {
+  description = "Registry and path of the images `engine`, `control` and `dashboard`. Defaults to `ghcr.io/inferadb`."
+  type        = string
+  default     = null
+}
+
+variable "settings" {
+  description = "Settings of the environment for the output `cluster_settings`, in addition to those that Terraform derives."
+  type        = map(string)
+}
+
+variable "costs" {
+  description = "Monthly budget in US dollars, and the email addresses that are notified. `urgent_emails` are only notified when the budget is exceeded. docs/cost-estimation.md lists the expected costs."
+  type = object({
+    monthly_limit = number
+    emails        = list(string)
+    urgent_emails = optional(list(string), [])
+  })
+}
