@@ -24,5 +24,6 @@ gb:
 
 # GB in each region, for transfers per month. These are guesses.
 usage:
+  trial: { backups: 0, observability: 0, nat_gateway: 0, between_zones: 0, internet: 10 }
   staging: { backups: 500, observability: 400, nat_gateway: 100, between_zones: 500, internet: 50 }
   production: { backups: 500, observability: 400, nat_gateway: 500, between_zones: 5000, internet: 500 }

@@ -54,7 +54,7 @@ fn each_environment_has_its_own_tags() {
         for service in SERVICES {
             let policy = format!("{service}-{channel}");
             let entry = format!(
-                r#"name: ghcr.io/inferadb/{service}\n +newTag: (\S+) # \{{"\$imagepolicy": "flux-system:{policy}:tag"\}}"#
+                r#"name: ghcr.io/inferadb/{service}\n +newName: \S+\n +newTag: (\S+) # \{{"\$imagepolicy": "flux-system:{policy}:tag"\}}"#
             );
             let found = Regex::new(&entry).unwrap().captures(&files[&format!("{environment}/kustomization.yaml")]);
             let tag = &found.unwrap_or_else(|| panic!("{environment}: {policy} updates no tag"))[1];

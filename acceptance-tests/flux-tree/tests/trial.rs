@@ -54,7 +54,7 @@ fn needs_no_other_account_or_secret() {
     let secrets = objects().filter(|built| built.kind() == "ExternalSecret").flat_map(|built| list(&built.object["spec"]["data"]));
     let keys: BTreeSet<_> = secrets.map(|entry| entry["remoteRef"]["key"].as_str().unwrap()).collect();
     assert_eq!(keys, BTreeSet::from(["control", "engine", "foundationdb-ca"]));
-    let services = Regex::new(r#"smtp_|EMAIL__|tailscale\.com|"acme"|route53"#).unwrap();
+    let services = Regex::new(r#"smtp_|EMAIL__|tailscale\.com/v|tailscale-operator"|"acme"|route53"#).unwrap();
     for built in objects() {
         assert!(!services.is_match(&built.object.to_string()), "{} {}", built.kind(), built.name());
     }

@@ -4,6 +4,7 @@
 use std::fmt::Write as _;
 
 use serde_json::Value as Json;
+use test_support::repository;
 
 use crate::generated::assert_up_to_date;
 use crate::settings;
@@ -14,12 +15,15 @@ const PAGE: &str = "docs/cost-estimation.md";
 const HOURS_PER_MONTH: f64 = 730.0;
 /// The provider's default, in GiB.
 const DISK_SIZE: f64 = 50.0;
-const ZONES: f64 = 3.0;
 
 /// The values of an environment that decide its costs.
 const VALUES: &str = "jsonencode({ regions = length(var.regions), pools = concat([var.control_plane], values(var.worker_pools)), \
-    single_nat_gateway = var.single_nat_gateway, public_endpoint = var.public_endpoint, tailscale = var.tailscale != null, \
-    backup = var.backup, budget = var.costs.monthly_limit })";
+    budget = var.costs.monthly_limit, TOPOLOGY })";
+const PRIVATE: &str = "zones = 3, nat_gateways = var.single_nat_gateway ? 1 : 3, public_endpoint = var.public_endpoint, \
+    tailscale = var.tailscale != null, backup = var.backup, domains = 1";
+/// The trial has no variables for these.
+const PUBLIC: &str = "zones = 1, nat_gateways = 0, public_endpoint = true, domains = 0";
+const ENVIRONMENTS: [&str; 3] = ["trial", "staging", "production"];
 
 /// Something that AWS bills.
 struct Item {
@@ -74,7 +78,11 @@ fn volumes(environment: &str) -> f64 {
     // Each node has a storage process and a log process.
     let database = 2.0 * parse(&settings["FDB_NODES"]) * parse(&settings["FDB_VOLUME_SIZE"]);
 
-    let release = read_yaml(&format!("flux/infrastructure/{environment}/controllers/prometheus.yaml"));
+    let patch = format!("flux/infrastructure/{environment}/controllers/prometheus.yaml");
+    if !repository().join(&patch).exists() {
+        return database;
+    }
+    let release = read_yaml(&patch);
     let prometheus = &release["spec"]["values"]["prometheus"]["prometheusSpec"];
     let size =
         parse(prometheus["storageSpec"]["volumeClaimTemplate"]["spec"]["resources"]["requests"]["storage"].as_str().unwrap());
@@ -82,7 +90,8 @@ fn volumes(environment: &str) -> f64 {
 }
 
 async fn estimate(environment: &str, prices: &Json) -> Estimate {
-    let values: Json = serde_json::from_str(&evaluate(environment, &[VALUES.to_owned()]).await[0]).unwrap();
+    let expression = VALUES.replace("TOPOLOGY", if environment == "trial" { PUBLIC } else { PRIVATE });
+    let values: Json = serde_json::from_str(&evaluate(environment, &[expression]).await[0]).unwrap();
     let (regions, usage) = (number(&values["regions"]), &prices["usage"][environment]);
     let mut pools = values["pools"].as_array().unwrap().clone();
     if values["tailscale"] == true {
@@ -111,7 +120,8 @@ async fn estimate(environment: &str, prices: &Json) -> Estimate {
     assert_eq!(priced, pools.len(), "{environment}: add the missing machine types to terraform/prices.yaml: {pools:?}");
 
     let disks = pools.iter().map(|pool| size(pool, "min") * pool["disk_size"].as_f64().unwrap_or(DISK_SIZE)).sum();
-    let nat_gateways = if values["single_nat_gateway"] == true { 1.0 } else { ZONES };
+    let [zones, nat_gateways, domains] = ["zones", "nat_gateways", "domains"].map(|name| number(&values[name]));
+    let public_nodes: f64 = if nat_gateways > 0.0 { 0.0 } else { pools.iter().map(|pool| size(pool, "min")).sum() };
     let public_load_balancers = if values["public_endpoint"] == true { 2.0 } else { 1.0 };
     let backups = if values["backup"].is_null() { 0.0 } else { number(&usage["backups"]) };
     let replicas = if values["backup"]["replicate"] == true { backups } else { 0.0 };
@@ -120,38 +130,43 @@ async fn estimate(environment: &str, prices: &Json) -> Estimate {
         ("GiB of volumes, `gp3`", "month", "disk_gib", volumes(environment)),
         ("load balancer", "hour", "load_balancer", 2.0),
         ("NAT gateway", "hour", "nat_gateway", nat_gateways),
-        ("public IPv4 address", "hour", "public_address", nat_gateways + public_load_balancers * ZONES),
+        ("public IPv4 address", "hour", "public_address", nat_gateways + public_nodes + public_load_balancers * zones),
         ("GB of backups, all copies", "month", "bucket_gb", backups + replicas),
         ("GB of logs, traces and metrics", "month", "bucket_gb", number(&usage["observability"])),
         ("GB through NAT gateways", "gb", "nat_gateway", number(&usage["nat_gateway"])),
         ("GB between zones", "gb", "between_zones", number(&usage["between_zones"])),
         ("GB between regions", "gb", "between_regions", replicas),
         ("GB to the internet", "gb", "internet", number(&usage["internet"])),
-        ("health check", "month", "health_check", 1.0),
-        ("hosted zone", "month", "hosted_zone", 1.0 / regions),
+        ("health check", "month", "health_check", domains),
+        ("hosted zone", "month", "hosted_zone", domains / regions),
     ] {
         add(name, number(&prices[unit][price]), unit == "hour", per_region);
     }
     Estimate { items, regions, budget: number(&values["budget"]), vcpus, spot_vcpus, elastic_ips: nat_gateways }
 }
 
-fn costs_table(staging: &Estimate, production: &Estimate) -> String {
-    let mut table = "| what | price, $ | staging, number | staging, $ | production, number | production, $ |\n".to_owned();
-    table.push_str("| --- | --- | --- | --- | --- | --- |\n");
-    for (left, right) in staging.items.iter().zip(&production.items).filter(|(left, right)| left.quantity + right.quantity > 0.0)
-    {
-        let price = format!("{}{}", (left.price * 1e4).round() / 1e4, if left.is_hourly { " an hour" } else { "" });
-        let [first, second] = [left, right].map(|item| format!("{:.0} | {}", item.quantity, item.monthly()));
-        let _ = writeln!(table, "| {} | {price} | {first} | {second} |", left.name);
+fn costs_table(estimates: &[Estimate]) -> String {
+    let headings = ENVIRONMENTS.map(|name| format!(" {name}, number | {name}, $ |")).concat();
+    let mut table = format!("| what | price, $ |{headings}\n|{}\n", " --- |".repeat(2 + 2 * estimates.len()));
+    for (index, first) in estimates[0].items.iter().enumerate() {
+        let items = || estimates.iter().map(|estimate| &estimate.items[index]);
+        if items().any(|item| item.quantity > 0.0) {
+            let price = format!("{}{}", (first.price * 1e4).round() / 1e4, if first.is_hourly { " an hour" } else { "" });
+            let cells: Vec<String> = items().map(|item| format!("{:.0} | {}", item.quantity, item.monthly())).collect();
+            let _ = writeln!(table, "| {} | {price} | {} |", first.name, cells.join(" | "));
+        }
     }
-    let _ = writeln!(table, "| total | | | {} | | {} |", staging.total(), production.total());
+    let totals: Vec<String> = estimates.iter().map(|estimate| format!(" | {} |", estimate.total())).collect();
+    let _ = writeln!(table, "| total | |{}", totals.concat());
     table
 }
 
-fn limits_table(staging: &Estimate, production: &Estimate) -> String {
-    let row = |name: &str, value: fn(&Estimate) -> f64| format!("| {name} | {} | {} |\n", value(staging), value(production));
+fn limits_table(estimates: &[Estimate]) -> String {
+    let row = |name: &str, value: fn(&Estimate) -> f64| {
+        format!("| {name} | {} |\n", estimates.iter().map(|it| value(it).to_string()).collect::<Vec<_>>().join(" | "))
+    };
     [
-        "| | staging | production |\n| --- | --- | --- |\n".to_owned(),
+        format!("| | {} |\n|{}\n", ENVIRONMENTS.join(" | "), " --- |".repeat(1 + estimates.len())),
         row("monthly budget, $", |it| it.budget),
         row("costs of a region per hour, $", |it| (it.total() / it.regions / HOURS_PER_MONTH * 100.0).round() / 100.0),
         row("vCPUs of On-Demand Instances in each region", |it| it.vcpus),
@@ -171,12 +186,15 @@ fn with_table(page: &str, name: &str, table: &str) -> String {
 #[ignore = "needs Terraform"]
 async fn budgets_fit_and_page_is_up_to_date() {
     let prices = read_yaml("terraform/prices.yaml");
-    let (staging, production) = (estimate("staging", &prices).await, estimate("production", &prices).await);
-    let page = with_table(&read(PAGE), "costs", &costs_table(&staging, &production));
-    let page = with_table(&page, "limits", &limits_table(&staging, &production));
+    let mut estimates = Vec::new();
+    for environment in ENVIRONMENTS {
+        estimates.push(estimate(environment, &prices).await);
+    }
+    let page = with_table(&read(PAGE), "costs", &costs_table(&estimates));
+    let page = with_table(&page, "limits", &limits_table(&estimates));
     assert_up_to_date(PAGE, &page);
     // A budget warns at 80% of its limit. That should be above the expected costs, but not far.
-    for estimate in [staging, production] {
+    for estimate in estimates {
         let (limit, total) = (estimate.budget, estimate.total());
         assert!(limit * 0.8 > total && limit < total * 1.5, "a budget of {limit} does not fit costs of {total}");
     }

@@ -9,7 +9,7 @@ use crate::tree::{directories, files, read};
 use crate::variables::evaluate;
 
 const PAGE: &str = "docs/environment-parity.md";
-const ENVIRONMENTS: [&str; 3] = ["dev", "staging", "production"];
+const ENVIRONMENTS: [&str; 4] = ["dev", "trial", "staging", "production"];
 
 /// Evaluates the expression of each row in each environment.
 #[tokio::test(flavor = "multi_thread")]
@@ -20,8 +20,8 @@ async fn table_of_values_is_up_to_date() {
     assert!(documented.len() > 20, "{documented:#?}");
     let mut rows = documented.clone();
     for (column, environment) in (2..).zip(ENVIRONMENTS) {
-        // `-` means that dev does not have the variable.
-        let evaluated: Vec<_> = rows.iter_mut().filter(|row| environment != "dev" || row[column] != "-").collect();
+        // `-` means that a small environment does not have the variable.
+        let evaluated: Vec<_> = rows.iter_mut().filter(|row| !["dev", "trial"].contains(&environment) || row[column] != "-").collect();
         let expressions: Vec<String> = evaluated.iter().map(|row| without_backticks(&row[1]).to_owned()).collect();
         for (row, value) in evaluated.into_iter().zip(evaluate(environment, &expressions).await) {
             row[column] = value;

@@ -27,4 +27,5 @@ mod sandbox_calls;
 mod settings;
 mod subnet_routers;
 mod tree;
+mod trial;
 mod variables;

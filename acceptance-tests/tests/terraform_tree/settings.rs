@@ -42,19 +42,19 @@ pub(crate) fn assert_planned(known: &Json, unknown: &Json, expected: Settings) {
 /// Converts settings from the sandbox to those on AWS: the sandbox's S3 has another host and no TLS.
 fn on_aws(output: &Json) -> Settings {
     let mut settings: Settings = serde_json::from_value(output.clone()).unwrap();
-    let url = settings["FDB_BACKUP_URL"].strip_prefix("blobstore://@").unwrap();
+    let Some(url) = settings["FDB_BACKUP_URL"].strip_prefix("blobstore://@") else { return settings };
     let path = url.split_once('/').unwrap().1.replace("secure_connection=0", "secure_connection=1");
     let url = format!("blobstore://@s3.{}.amazonaws.com/{path}", settings["PROVIDER_REGION"]);
     settings.insert("FDB_BACKUP_URL".to_owned(), url);
     settings
 }
 
-/// Removes what a fork changes: the account, the zone and the prefix of buckets. Keeps all keys.
+/// Removes what a fork changes: the account, the clients, the zone, the images and the prefix of buckets. Keeps all keys.
 fn without_account(mut settings: Settings) -> Settings {
     let bucket = settings["FDB_BACKUP_BUCKET"].clone();
     let start = bucket.rfind(&format!("-{}-{}-", settings["ENVIRONMENT"], settings["REGION"])).unwrap_or_default();
     for (key, value) in &mut settings {
-        *value = if ["ACCOUNT_ID", "DNS_ZONE"].contains(&key.as_str()) {
+        *value = if ["ACCOUNT_ID", "ALLOWED_CLIENT_CIDRS", "DNS_ZONE", "IMAGE_REPOSITORY"].contains(&key.as_str()) {
             String::new()
         } else {
             value.replace(&bucket, &bucket[start..])

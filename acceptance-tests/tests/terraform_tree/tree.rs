@@ -33,6 +33,7 @@ impl TreeCopy {
             let directory = workspace.path().join("terraform/environments").join(environment);
             fs::write(directory.join(fixtures::FILE), fixtures::values(zone)).unwrap();
         }
+        fs::write(workspace.path().join("terraform/environments/trial").join(fixtures::FILE), fixtures::TRIAL).unwrap();
         Self { workspace }
     }
 

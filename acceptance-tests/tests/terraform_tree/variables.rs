@@ -7,7 +7,7 @@ use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use test_support::repository;
 
-use crate::fixtures::LOOPBACK;
+use crate::fixtures::{self, LOOPBACK};
 use crate::tree::TreeCopy;
 
 /// Copies the tree, and adds a configuration with the committed variables of an environment. Returns its directory too.
@@ -18,6 +18,9 @@ async fn only_variables(environment: &str) -> (TreeCopy, &'static str) {
     fs::create_dir(&path).unwrap();
     for file in ["variables.tf", "regions.tf", "terraform.tfvars"] {
         fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), path.join(file)).unwrap();
+    }
+    if environment == "trial" {
+        fs::write(path.join(fixtures::FILE), fixtures::TRIAL).unwrap();
     }
     tree.get(directory).await;
     (tree, directory)
