@@ -129,14 +129,16 @@ fn all_routes_but_the_health_check_admit_only_allowed_clients() {
         let allowed: Vec<String> = serde_json::from_str(&setting(cluster, "ALLOWED_CLIENT_CIDRS")).unwrap();
         let target = |kind: &str, name: &str| json!([{"group": "gateway.networking.k8s.io", "kind": kind, "name": name}]);
         let rule = json!({"name": "allowed-client-cidrs", "action": "Allow", "principal": {"clientCIDRs": allowed}});
-        let closed = json!({"targetRefs": target("Gateway", "public"), "authorization": {"defaultAction": "Deny", "rules": [rule]}});
+        let closed =
+            json!({"targetRefs": target("Gateway", "public"), "authorization": {"defaultAction": "Deny", "rules": [rule]}});
         let open = json!({"targetRefs": target("HTTPRoute", "health-check"), "authorization": {"defaultAction": "Allow"}});
         let policies = of_kind(objects, cluster, "SecurityPolicy");
         let actual: Vec<_> = policies.iter().map(|built| (built.kustomization.as_str(), &built.object["spec"])).collect();
         // `apps` depends on `configs`, so no route exists before the policy.
         assert_eq!(actual, [("configs", &closed), ("apps", &open)], "{cluster}");
 
-        let gateways: Vec<_> = of_kind(objects, cluster, "Gateway").iter().map(|built| (built.namespace(), built.name())).collect();
+        let gateways: Vec<_> =
+            of_kind(objects, cluster, "Gateway").iter().map(|built| (built.namespace(), built.name())).collect();
         assert_eq!(gateways, [(policies[0].namespace(), "public")], "{cluster}: the policy must cover every Gateway");
         let exempt = items(&spec(objects, cluster, "HTTPRoute", "health-check")["rules"]).map(|rule| &rule["matches"]);
         assert_eq!(exempt.collect::<Vec<_>>(), [&json!([{"path": {"type": "Exact", "value": "/healthz"}}])], "{cluster}");

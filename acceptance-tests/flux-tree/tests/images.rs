@@ -55,10 +55,12 @@ fn users_ports_and_probes_are_the_documented_ones() {
     for cluster in active_clusters() {
         let row = |service: &str| {
             let (pod, container) = (pod(cluster, service), &pod(cluster, service)["containers"][0]);
-            let ports = list(&container["ports"]).map(|port| format!("{} {}", port["containerPort"], port["name"].as_str().unwrap()));
+            let ports =
+                list(&container["ports"]).map(|port| format!("{} {}", port["containerPort"], port["name"].as_str().unwrap()));
             let probes = ["startupProbe", "readinessProbe", "livenessProbe"];
             let paths = probes.map(|probe| container[probe]["httpGet"]["path"].as_str().unwrap().to_owned());
-            let first = [service.to_owned(), pod["securityContext"]["runAsUser"].to_string(), ports.collect::<Vec<_>>().join(", ")];
+            let first =
+                [service.to_owned(), pod["securityContext"]["runAsUser"].to_string(), ports.collect::<Vec<_>>().join(", ")];
             [first, paths].concat()
         };
         assert_eq!(table(PAGE, "| image | user |"), SERVICES.map(row), "{cluster}");

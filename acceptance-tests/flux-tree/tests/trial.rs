@@ -51,7 +51,8 @@ fn all_pods_fit_on_one_worker() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn needs_no_other_account_or_secret() {
-    let secrets = objects().filter(|built| built.kind() == "ExternalSecret").flat_map(|built| list(&built.object["spec"]["data"]));
+    let secrets =
+        objects().filter(|built| built.kind() == "ExternalSecret").flat_map(|built| list(&built.object["spec"]["data"]));
     let keys: BTreeSet<_> = secrets.map(|entry| entry["remoteRef"]["key"].as_str().unwrap()).collect();
     assert_eq!(keys, BTreeSet::from(["control", "engine", "foundationdb-ca"]));
     let services = Regex::new(r#"smtp_|EMAIL__|tailscale\.com/v|tailscale-operator"|"acme"|route53"#).unwrap();

@@ -21,7 +21,8 @@ async fn table_of_values_is_up_to_date() {
     let mut rows = documented.clone();
     for (column, environment) in (2..).zip(ENVIRONMENTS) {
         // `-` means that a small environment does not have the variable.
-        let evaluated: Vec<_> = rows.iter_mut().filter(|row| !["dev", "trial"].contains(&environment) || row[column] != "-").collect();
+        let evaluated: Vec<_> =
+            rows.iter_mut().filter(|row| !["dev", "trial"].contains(&environment) || row[column] != "-").collect();
         let expressions: Vec<String> = evaluated.iter().map(|row| without_backticks(&row[1]).to_owned()).collect();
         for (row, value) in evaluated.into_iter().zip(evaluate(environment, &expressions).await) {
             row[column] = value;

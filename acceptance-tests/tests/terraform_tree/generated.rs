@@ -55,7 +55,7 @@ fn cilium_patch_contains_no_secrets() {
 #[test]
 fn configuration_uses_the_preferred_versions() {
     let [talos, kubernetes, cilium] = ["talos", "kubernetes", "cilium"].map(preferred_version);
-    for environment in ["dev", "staging", "production"] {
+    for environment in ["dev", "trial", "staging", "production"] {
         let values = read(&format!("terraform/environments/{environment}/terraform.tfvars"));
         assert!(values.contains(&format!("talos_version      = \"{talos}\"")), "{environment}");
         assert!(values.contains(&format!("kubernetes_version = \"{kubernetes}\"")), "{environment}");

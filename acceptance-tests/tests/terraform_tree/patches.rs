@@ -13,7 +13,7 @@ use test_support::machinery::Machinery;
 use crate::page::{table, without_backticks};
 use crate::tree::{directories, files, read, read_yaml};
 
-const ENVIRONMENTS: [&str; 3] = ["dev", "staging", "production"];
+const ENVIRONMENTS: [&str; 4] = ["dev", "trial", "staging", "production"];
 
 /// Patches for clusters that were created with Talos v1.14 or later.
 const SINCE: &str = "since-v1.14/";

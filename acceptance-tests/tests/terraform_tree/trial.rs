@@ -27,11 +27,14 @@ mod with_hashicorp_aws {
         let [region, cluster] =
             ["inferadb_region", "inferadb_cluster"].map(|kind| &of_type(&resources, kind).next().unwrap()["values"]);
         let user = json!(["127.0.0.0/8"]);
-        for list in [&region["ingress_allowed_cidrs"], &cluster["kubernetes_api_allowed_cidrs"], &cluster["talos_api_allowed_cidrs"]] {
+        for list in
+            [&region["ingress_allowed_cidrs"], &cluster["kubernetes_api_allowed_cidrs"], &cluster["talos_api_allowed_cidrs"]]
+        {
             assert_eq!(*list, user);
         }
         assert_eq!((&region["zones"], &region["ingress_proxy_protocol"]), (&json!(["us-east-1a"]), &json!(true)));
-        let mut roles: Vec<_> = of_type(&resources, "aws_iam_role").map(|role| role["values"]["name"].as_str().unwrap()).collect();
+        let mut roles: Vec<_> =
+            of_type(&resources, "aws_iam_role").map(|role| role["values"]["name"].as_str().unwrap()).collect();
         roles.sort_unstable();
         assert_eq!(roles, ["trial-nyc1-ebs-csi-driver", "trial-nyc1-external-secrets"]);
 

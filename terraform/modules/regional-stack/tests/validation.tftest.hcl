@@ -137,3 +137,20 @@ run "refuses_existing_network_without_a_subnet_in_each_zone" {
   }
   expect_failures = [var.network]
 }
+
+run "refuses_an_empty_list_of_clients_and_a_registry_without_a_path" {
+  command = plan
+  variables {
+    allowed_client_cidrs = []
+    image_repository     = "ghcr.io"
+  }
+  expect_failures = [var.allowed_client_cidrs, var.image_repository]
+}
+
+run "refuses_a_client_without_a_prefix_length" {
+  command = plan
+  variables {
+    allowed_client_cidrs = ["203.0.113.7"]
+  }
+  expect_failures = [var.allowed_client_cidrs]
+}
