@@ -18,6 +18,9 @@ RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '.build/ch
 help: ## List these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
+install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
+	@scripts/install.sh
+
 quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it)
 	@$(XTASK) preflight --sandbox
 	@$(BUILD) --bin terraform-provider-inferadb --bin quickstart
@@ -56,7 +59,7 @@ flux-diff: ## Show what changed in each cluster since main (BASE=revision, OUTPU
 	@$(XTASK) tools kustomize helm charts >&2
 	@$(PLUGIN) diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
 
-mirror: ## Build the provider into a local mirror for `terraform init`
+mirror: ## Put the provider into a local mirror for `terraform init` (FROM=source, CLOUDS=docker)
 	@scripts/mirror.sh
 
 dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data (STEP=clean-up after a kill)

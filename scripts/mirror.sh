@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Builds a filesystem mirror with this checkout's provider, so that `terraform init` installs it beside providers from registries.
+# Builds a filesystem mirror with the provider, so that `terraform init` installs it beside providers from registries.
 set -euo pipefail
-cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'TEXT'
-Builds the provider into a filesystem mirror and writes a CLI configuration that `terraform init` and `tofu init` install it from.
+Puts the provider into a filesystem mirror and writes a CLI configuration that `terraform init` and `tofu init` install it from.
 
 usage: scripts/mirror.sh [DIRECTORY]    default: .build/mirror
 
@@ -14,26 +13,26 @@ Prints the variable to export. Each build has another checksum. Add it to an exi
   terraform providers lock -fs-mirror=DIRECTORY inferadb/inferadb
 
 environment variables:
-  INFERADB_PROVIDER  an existing provider binary to use instead of building one
+  INFERADB_PROVIDER  an existing provider binary to use instead of downloading or building one
+  FROM, CLOUDS       see scripts/install.sh --help
 TEXT
 }
 
 case ${1:-} in -h | --help) usage && exit ;; esac
-mirror=${1:-.build/mirror}
+mirror=${1:-$(dirname "$0")/../.build/mirror}
+mkdir -p "$mirror"
+mirror=$(cd "$mirror" && pwd)
+cd "$(dirname "$0")/.."
 
 provider=${INFERADB_PROVIDER:-}
 if [ -z "$provider" ]; then
-  cargo xtask preflight
-  echo "Building the provider" >&2
-  cargo build --quiet --locked --package terraform-provider-inferadb
-  provider=${CARGO_TARGET_DIR:-target}/debug/terraform-provider-inferadb
+  scripts/install.sh "$mirror" terraform-provider-inferadb
+  provider=$mirror/terraform-provider-inferadb
 fi
 
 version=$(sed -n '/^version = "/ { s/^[^"]*"\(.*\)"$/\1/p; q; }' Cargo.toml)
 platform=$(scripts/platform.sh)
 
-mkdir -p "$mirror"
-mirror=$(cd "$mirror" && pwd)
 for registry in registry.terraform.io registry.opentofu.org; do
   package=$mirror/$registry/inferadb/inferadb/$version/$platform
   binary=$package/terraform-provider-inferadb_v$version

@@ -4,3 +4,4 @@ mod fixture;
 mod install;
 mod package;
 mod publish;
+mod script;
