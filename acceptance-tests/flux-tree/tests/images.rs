@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
+use test_support::repository;
 
 use crate::apps::{SERVICES, find, list, table};
-use crate::tree::{built_objects, clusters, setting, yaml};
+use crate::oracle::answers_for;
+use crate::tree::{built_objects, clusters, setting};
 
 const PAGE: &str = "docs/images.md";
 
@@ -34,18 +36,25 @@ fn control_expects_the_audience_that_the_engine_sends() {
     }
 }
 
+/// With another repository than the committed one, which the base names too.
 #[test]
 #[ignore = "needs flux-oracle"]
-fn images_come_from_the_repository_of_their_cluster() {
-    for cluster in active_clusters() {
-        for service in SERVICES {
-            let image = pod(cluster, service)["containers"][0]["image"].as_str().unwrap();
-            assert!(image.starts_with(&format!("{}/{service}:", setting(cluster, "IMAGE_REPOSITORY"))), "{cluster}: {image}");
-        }
-        // The committed repository may be the one of the base.
-        let overlay = yaml(&format!("flux/apps/{}/kustomization.yaml", setting(cluster, "ENVIRONMENT")));
-        let names: Vec<_> = list(&overlay["images"]).map(|image| image["newName"].as_str().unwrap_or_default()).collect();
-        assert_eq!(names, SERVICES.map(|service| format!("${{IMAGE_REPOSITORY}}/{service}")), "{cluster}");
+fn a_fork_sets_its_images_and_allows_them_with_one_setting() {
+    let job = |(cluster, name): (&str, &str)| {
+        let mut settings = find(built_objects(), cluster, "ConfigMap", "cluster-settings").clone();
+        settings["data"]["IMAGE_REPOSITORY"] = "example.com/fork".into();
+        let mut kustomization = find(built_objects(), cluster, "Kustomization", name).clone();
+        kustomization["spec"].as_object_mut().unwrap().remove("decryption");
+        json!({"kustomization": kustomization, "objects": settings.to_string()})
+    };
+    let jobs: Vec<Json> = active_clusters().map(|cluster| (cluster, "apps")).chain([("prod-nyc1", "configs")]).map(job).collect();
+    let mut answers = answers_for(repository(), &jobs);
+    let configs = answers.pop().unwrap();
+    let policy = list(&configs["objects"]).find(|object| object["metadata"]["name"] == "allowed-registries").unwrap().to_string();
+    assert!(policy.contains("'example.com/fork/'") && !policy.contains("ghcr.io/inferadb"), "{policy}");
+    for text in answers.iter().map(Json::to_string) {
+        assert!(SERVICES.iter().all(|service| text.contains(&format!("\"example.com/fork/{service}:"))), "{text}");
+        assert!(!text.contains("ghcr.io/inferadb"), "{text}");
     }
 }
 

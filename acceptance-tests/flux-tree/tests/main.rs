@@ -19,6 +19,7 @@ mod foundation;
 mod gateway;
 mod image_updates;
 mod images;
+mod isolation;
 mod objects;
 mod oracle;
 mod quotas;

@@ -5,11 +5,10 @@ resources:
   - ../aws/keys
 images:
   - name: ghcr.io/inferadb/engine
-    newName: ${IMAGE_REPOSITORY}/engine
     newTag: a31e3c3
   - name: ghcr.io/inferadb/control
-    newName: ${IMAGE_REPOSITORY}/control
     newTag: 1f3c7a2
   - name: ghcr.io/inferadb/dashboard
-    newName: ${IMAGE_REPOSITORY}/dashboard
     newTag: 42ef251
+transformers:
+  - ../image-repository

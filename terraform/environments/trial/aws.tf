@@ -13,6 +13,17 @@ provider "aws" {
   }
 }
 
+data "aws_partition" "this" {}
+
+data "aws_caller_identity" "this" {}
+
+locals {
+  permissions_boundary = coalesce(
+    var.permissions_boundary,
+    "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:policy/inferadb-${local.environment}-boundary",
+  )
+}
+
 module "workload_roles" {
   source   = "../../modules/workload-roles"
   for_each = local.regions
@@ -22,7 +33,7 @@ module "workload_roles" {
   provider_region      = each.value.provider_region
   cluster_name         = "${local.cluster_prefix}-${each.key}"
   oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
-  permissions_boundary = var.permissions_boundary
+  permissions_boundary = local.permissions_boundary
 
   dns_zone    = null
   autoscaling = false

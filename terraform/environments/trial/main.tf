@@ -31,7 +31,7 @@ module "stack" {
 
   cloud_integration    = true
   oidc_issuer_url      = var.regions[each.key].oidc_issuer_url
-  permissions_boundary = var.permissions_boundary
+  permissions_boundary = local.permissions_boundary
   delete_volumes       = true
 
   control_plane       = var.control_plane

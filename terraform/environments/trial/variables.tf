@@ -46,7 +46,7 @@ variable "talos_api_allowed_cidrs" {
 }
 
 variable "permissions_boundary" {
-  description = "ARN of the policy that limits the permissions of the IAM roles of nodes, pods, backup replication and subnet routers."
+  description = "ARN of the policy that limits the permissions of the IAM roles of nodes and pods. Defaults to the policy that terraform/accounts creates."
   type        = string
   default     = null
 }
