@@ -3,8 +3,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - cluster-autoscaler.yaml
-  - ebs-csi-driver.yaml
   - flagger.yaml
-  - kubelet-serving-cert-approver.yaml
   - node-termination-handler.yaml
   - pod-identity-webhook.yaml
+  - nodes
