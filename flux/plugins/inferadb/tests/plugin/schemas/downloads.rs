@@ -33,7 +33,7 @@ fn downloads_charts_with_their_definitions_once() {
     fleet.downloads(&[]);
     fleet.registry.take_requests();
     fleet.downloads(&[]);
-    fleet.validates(0, "0 findings, 0 waived\n");
+    fleet.validates(0, "0 findings, 0 waived; 1 object not fully checked, see `--not-checked`\n");
     assert_eq!(fleet.registry.take_requests(), Vec::<String>::new());
     fleet.repo.write("clusters/one/objects.yaml", &custom("Gadget", "sise"));
     fleet.validates(1, "'sise' was unexpected");
@@ -57,7 +57,7 @@ fn a_chart_from_another_repository_replaces_none_with_its_name() {
     fleet.validates(1, "`install` is not a value of chart widgets 1.0.0");
 
     fleet.repo.write("clusters/one/release.yaml", &release);
-    fleet.validates(0, "0 findings, 0 waived\n");
+    fleet.validates(0, "0 findings, 0 waived; 1 object not fully checked, see `--not-checked`\n");
 }
 
 #[test]

@@ -26,6 +26,10 @@ impl Revision {
     pub(super) fn artifact(&self, cluster: &Cluster, source: &str) -> Option<Arc<Artifact>> {
         cluster.sources.artifact(source, &self.tree, &SourceOverrides::new(), &self.artifacts).ok()
     }
+
+    pub(super) fn copied_files(&self, cluster: &Cluster, source: &str) -> Vec<String> {
+        cluster.sources.copied_files(source, &self.tree, &self.artifacts)
+    }
 }
 
 /// Identifies an object among all that a cluster applies, to itself or to other clusters.

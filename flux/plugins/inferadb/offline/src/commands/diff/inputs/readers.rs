@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde_json::{Value, json};
 
-use crate::artifact_generator;
 use crate::commands::diff::side::Side;
 use crate::field_path::visit_values;
 use crate::fleet::{Applier, Cluster, namespaced_name, source_of};
@@ -14,7 +13,7 @@ use crate::helm::{self, ChartOrigin};
 use crate::object::{FLUX_OPERATOR_GROUP, Object};
 use crate::referenced_files::{self, Files, Role};
 use crate::sources::source_name;
-use crate::tree::{Tree, join_secure, parent_of};
+use crate::tree::{Tree, join_secure};
 
 /// How much of a reader's result is unknown, in ascending order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -116,7 +115,8 @@ fn add_descendants(side: &Side<'_>, cluster: &Cluster, files: &mut Files) {
 fn add_files(side: &Side<'_>, cluster: &Cluster, object: &Object, files: &mut Files) -> bool {
     let spec = &object.0["spec"];
     for reference in [&spec["sourceRef"], &spec["chartRef"]].into_iter().filter(|one| one["kind"] == "ExternalArtifact") {
-        add_copied(side, cluster, &source_name(reference, object.namespace()), files);
+        let copied = side.revision.copied_files(cluster, &source_name(reference, object.namespace()));
+        files.extend(copied.into_iter().map(|file| (file, Role::Instruction)));
     }
     if object.is_flux_kustomization() && spec["sourceRef"].is_object() {
         let path = spec["path"].as_str().unwrap_or_default();
@@ -155,26 +155,6 @@ fn add_source(
         files.extend(find(&side.revision.tree));
     }
     false
-}
-
-/// Adds the files that an ArtifactGenerator copies or merges into a source.
-fn add_copied(side: &Side<'_>, cluster: &Cluster, source: &str, files: &mut Files) {
-    let name = source.rsplit('/').next().unwrap_or_default();
-    for generator in cluster.sources.generators_of(source) {
-        let artifact = |(alias, source): (String, String)| Some((alias, side.revision.artifact(cluster, &source)?));
-        let aliases: BTreeMap<_, _> = artifact_generator::sources(generator).filter_map(artifact).collect();
-        for operation in artifact_generator::operations(generator, name, &aliases).ok().flatten().unwrap_or_default() {
-            let Some((alias, pattern)) = operation["from"].as_str().and_then(|from| from.strip_prefix('@')?.split_once('/'))
-            else {
-                continue;
-            };
-            let Some(artifact) = aliases.get(alias) else { continue };
-            let path = join_secure(pattern.find(['*', '?', '[', '{']).map_or(pattern, |glob| parent_of(&pattern[..glob])));
-            let copied =
-                artifact.tree.files_below(&path).into_iter().chain([path.as_str()]).filter(|file| artifact.tree.has_file(file));
-            files.extend(copied.filter_map(|file| Some((artifact.repository_path(file)?, Role::Instruction))));
-        }
-    }
 }
 
 /// Adds the files at each `path` and `chart` in the templates of a ResourceSet, which are not valid objects yet.

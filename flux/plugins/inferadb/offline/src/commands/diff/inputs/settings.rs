@@ -33,7 +33,8 @@ pub(super) fn changed((before, old): (&Side<'_>, &Object), (after, new): (&Side<
     }
     let references = [&spec["chartRef"], &spec["chart"]["spec"]["sourceRef"]].into_iter().filter(|one| one.is_object());
     let sources = references.map(|reference| source_name(reference, new.namespace()));
-    for source in sources.chain(new.is_flux_kustomization().then(|| source_of(new))) {
+    let sources = sources.chain(new.is_flux_kustomization().then(|| source_of(new)));
+    for source in sources.flat_map(|source| new_cluster.sources.included(&source).into_iter().chain([source])) {
         if differs(old_cluster.sources.spec(&source), new_cluster.sources.spec(&source)) {
             changed.push(source.replacen('/', " ", 1));
         }

@@ -1,0 +1,3 @@
+# A trial has no DNS zone.
+
+environment = "trial"
