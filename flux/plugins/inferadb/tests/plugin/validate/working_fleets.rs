@@ -235,7 +235,10 @@ spec: {containers: [{name: a, image: busybox, envFrom: [{secretRef: {name: creat
             "strict: true\nskip-rules: [nonsense]\n",
             ".flux-inferadb.yaml:2: there is no rule `nonsense`. Run `flux inferadb validate --rules` for a list.",
         ),
-        ("skip: []\n", ".flux-inferadb.yaml:1: unknown setting `skip`. Use one of `strict`, `skip-rules`, `schemas`, `vars`."),
+        (
+            "skip: []\n",
+            ".flux-inferadb.yaml:1: unknown setting `skip`. Use one of `strict`, `skip-rules`, `schemas`, `vars`, `data-kinds`.",
+        ),
     ] {
         repo.write(".flux-inferadb.yaml", settings);
         let ran = repo.run(&["validate"]);
