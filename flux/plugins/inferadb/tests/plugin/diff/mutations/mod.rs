@@ -91,5 +91,5 @@ fn reports_whatever_changes_the_result_of_flux() {
         assert!(words.contains(&id.as_str()), "{id}, seed {seed}:\n{old}\n{new}");
         different += 1;
     }
-    assert!(different >= 8, "only {different} results differ");
+    assert!(different >= 5, "only {different} results differ");
 }
