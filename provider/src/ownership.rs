@@ -12,6 +12,10 @@
 //! | yes | creation was complete once, so a state may manage it | fails, and shows how to import it | sets `status` to `ready` |
 //!
 //! Only a resource that was never finished is adopted, or deleted with its region.
+//!
+//! Tags can be copied. [`lookup`] decides which of the objects with the right tags is the anchor.
+
+mod lookup;
 
 use std::collections::BTreeMap;
 
@@ -19,6 +23,7 @@ use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, ResourceKind, Scope}
 use serde::{Deserialize, Serialize};
 use tf_provider::{Diagnostic, Diagnostics, path};
 
+pub(crate) use self::lookup::{clusters, find, owned_cluster, owned_region, region};
 use crate::diagnostics;
 use crate::provider_data::ProviderData;
 
@@ -70,7 +75,7 @@ pub(crate) enum AdoptionOutcome {
     Replaces(String),
 }
 
-/// Decides what to do about the existing resource with that scope and name. `anchors` are all of one kind in a cloud region.
+/// Decides what to do about the existing resource with that scope and name. `anchors` are all of one kind.
 pub(crate) fn decide<'a>(anchors: &'a [AnchorResource], scope: &Scope, name: &str) -> Decision<'a> {
     let mut existing: Vec<&AnchorResource> =
         anchors.iter().filter(|anchor| anchor.scope == *scope && anchor.name == name).collect();
@@ -82,23 +87,6 @@ pub(crate) fn decide<'a>(anchors: &'a [AnchorResource], scope: &Scope, name: &st
         Some(anchor) if anchor.finished => Decision::Finished(anchor),
         Some(anchor) => Decision::Adopt { anchor, duplicates: existing.cloned().collect() },
     }
-}
-
-/// Finds the anchor with the ownership ID of a state.
-pub(crate) fn find_owned<'a>(anchors: &'a [AnchorResource], ownership_id: &str) -> Option<&'a AnchorResource> {
-    anchors.iter().find(|anchor| anchor.ownership_id.as_ref().is_some_and(|id| id.0 == ownership_id))
-}
-
-/// Finds the anchor of an existing resource without a state. Prefers a finished one.
-pub(crate) async fn find(
-    cloud: &dyn Cloud,
-    kind: ResourceKind,
-    scope: &Scope,
-    name: &str,
-) -> Result<Option<AnchorResource>, clouds::Error> {
-    let anchors = cloud.anchors(kind).await?;
-    let candidates = anchors.iter().filter(|anchor| anchor.scope == *scope && anchor.name == name);
-    Ok(candidates.min_by(|a, b| b.finished.cmp(&a.finished).then_with(|| a.id.cmp(&b.id))).cloned())
 }
 
 /// Finds the anchor to import, and its ownership ID.
@@ -271,6 +259,7 @@ mod tests {
             name: "nyc1".into(),
             ownership_id: Some(OwnershipId(format!("owner-of-{id}"))),
             finished,
+            network_id: None,
             cidr: None,
             tags: BTreeMap::new(),
         }
@@ -300,14 +289,6 @@ mod tests {
             };
             assert_eq!(decision, expected);
         }
-    }
-
-    #[test]
-    fn a_state_owns_only_the_anchor_with_its_ownership_id() {
-        let anchors = [anchor("vpc-1", true), AnchorResource { ownership_id: None, ..anchor("vpc-2", true) }];
-        assert_eq!(find_owned(&anchors, "owner-of-vpc-1").map(|anchor| anchor.id.as_str()), Some("vpc-1"));
-        assert_eq!(find_owned(&anchors, "owner-of-vpc-2"), None);
-        assert_eq!(find_owned(&anchors, ""), None);
     }
 
     #[test]

@@ -14,7 +14,7 @@ use hyper::service::service_fn;
 use serde_json::json;
 use tokio_util::sync::DropGuard;
 
-use self::disk::Disk;
+use self::disk::{Disk, DiskImageSize};
 use self::schematics::{EXTENSIONS, Schematics};
 use crate::http_server;
 use crate::ledger::{Answer, Ledger, Plane};
@@ -36,8 +36,8 @@ type Failure = (StatusCode, String);
 
 impl ImageFactory {
     /// Starts the server on a free loopback port.
-    pub(crate) async fn start(schematics: Schematics, ledger: Ledger) -> std::io::Result<Self> {
-        let service = service_fn(move |request| handle(schematics.clone(), ledger.clone(), request));
+    pub(crate) async fn start(schematics: Schematics, size: DiskImageSize, ledger: Ledger) -> std::io::Result<Self> {
+        let service = service_fn(move |request| handle(schematics.clone(), size, ledger.clone(), request));
         let (address, stop) = http_server::start(0, service).await?;
         Ok(Self { address, _stop: stop })
     }
@@ -53,7 +53,7 @@ impl ImageFactory {
 #[error("the response is lost")]
 struct Lost;
 
-async fn handle(schematics: Schematics, ledger: Ledger, request: Request<Incoming>) -> Result<Reply, Lost> {
+async fn handle(schematics: Schematics, size: DiskImageSize, ledger: Ledger, request: Request<Incoming>) -> Result<Reply, Lost> {
     let (parts, body) = request.into_parts();
     let body = body.collect().await.map_err(|_| Lost)?.to_bytes();
     let path = parts.uri.path().to_owned();
@@ -61,7 +61,7 @@ async fn handle(schematics: Schematics, ledger: Ledger, request: Request<Incomin
     let ticket = ledger.begin(Plane::Cloud, SERVICE, format!("{} /{resource}", parts.method), json!({ "Path": path }));
     let response = match ticket.fault().await {
         Some(fault) => Err((StatusCode::SERVICE_UNAVAILABLE, fault.code().to_owned())),
-        None => respond(&schematics, &parts.method, &path, &body),
+        None => respond(&schematics, size, &parts.method, &path, &body),
     };
     match &response {
         Ok(_) => ticket.ok(),
@@ -80,7 +80,7 @@ fn reply(status: StatusCode, content_type: &'static str, body: impl Into<Bytes>)
     response
 }
 
-fn respond(schematics: &Schematics, method: &Method, path: &str, body: &[u8]) -> Result<Reply, Failure> {
+fn respond(schematics: &Schematics, size: DiskImageSize, method: &Method, path: &str, body: &[u8]) -> Result<Reply, Failure> {
     let parts: Vec<&str> = path.trim_start_matches('/').split('/').collect();
     match (method.as_str(), parts.as_slice()) {
         ("POST", ["schematics"]) => {
@@ -97,7 +97,7 @@ fn respond(schematics: &Schematics, method: &Method, path: &str, body: &[u8]) ->
             Ok(reply(StatusCode::OK, "application/json", json!(list).to_string()))
         }
         ("GET", ["image", schematic, version, file]) => {
-            image(schematics, schematic, version, file)?;
+            image(schematics, size, schematic, version, file)?;
             // The real one redirects to its object storage, too.
             let mut response = reply(StatusCode::FOUND, "text/html", "");
             if let Ok(location) = format!("/storage/{schematic}/{version}/{file}").parse() {
@@ -106,7 +106,7 @@ fn respond(schematics: &Schematics, method: &Method, path: &str, body: &[u8]) ->
             Ok(response)
         }
         ("GET", ["storage", schematic, version, file]) => {
-            let compressed = image(schematics, schematic, version, file)?.compressed();
+            let compressed = image(schematics, size, schematic, version, file)?.compressed();
             let compressed = compressed.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))?;
             Ok(reply(StatusCode::OK, "application/x-xz", compressed))
         }
@@ -114,7 +114,7 @@ fn respond(schematics: &Schematics, method: &Method, path: &str, body: &[u8]) ->
     }
 }
 
-fn image(schematics: &Schematics, schematic: &str, version: &str, file: &str) -> Result<Disk, Failure> {
+fn image(schematics: &Schematics, size: DiskImageSize, schematic: &str, version: &str, file: &str) -> Result<Disk, Failure> {
     let names = schematics
         .extensions(schematic)
         .ok_or_else(|| (StatusCode::NOT_FOUND, format!("schematic \"{schematic}\" not found")))?;
@@ -129,7 +129,7 @@ fn image(schematics: &Schematics, schematic: &str, version: &str, file: &str) ->
     }
     let architecture = file.strip_prefix("aws-").and_then(|rest| rest.strip_suffix(".raw.xz"));
     match architecture.filter(|architecture| ["amd64", "arm64"].contains(architecture)) {
-        Some(architecture) => Ok(Disk::new(version, schematic, architecture)),
+        Some(architecture) => Ok(Disk::new(version, schematic, architecture, size)),
         None => Err((StatusCode::BAD_REQUEST, format!("error parsing profile from path: invalid profile path: {file:?}"))),
     }
 }

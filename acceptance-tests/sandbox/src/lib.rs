@@ -22,4 +22,5 @@ pub mod python;
 mod sandbox;
 
 pub use self::aws::Object;
+pub use self::image_factory::disk::DiskImageSize;
 pub use self::sandbox::{Error, NUMBERS, Sandbox, SandboxConfig};

@@ -10,6 +10,7 @@ use ipnet::Ipv4Net;
 use crate::aws::Object;
 use crate::aws::{self, Aws};
 use crate::image_factory::ImageFactory;
+use crate::image_factory::disk::DiskImageSize;
 use crate::instance_host::{InstanceHost, NoHost};
 use crate::ledger::{Fault, Injection, InjectionId, Ledger, Matcher};
 use crate::nodes::{NodeHost, Timing};
@@ -28,6 +29,8 @@ pub struct SandboxConfig {
     pub aws: aws::Config,
     /// Durations on nodes.
     pub nodes: Timing,
+    /// Size of the disk images of the Image Factory.
+    pub disk_images: DiskImageSize,
 }
 
 /// Error of starting a sandbox or listing its resources.
@@ -100,7 +103,8 @@ impl Sandbox {
     pub async fn start(config: SandboxConfig) -> Result<Self, Error> {
         let ledger = Ledger::new();
         let nodes = NodeHost::new(ledger.clone(), config.nodes);
-        let image_factory = ImageFactory::start(nodes.schematics(), ledger.clone()).await.map_err(Error::ImageFactory)?;
+        let image_factory =
+            ImageFactory::start(nodes.schematics(), config.disk_images, ledger.clone()).await.map_err(Error::ImageFactory)?;
         let mut sandbox = Self::start_with(config, ledger, Arc::new(nodes.clone())).await?;
         sandbox.image_factory = Some(image_factory);
         sandbox.nodes = Some(nodes);

@@ -39,11 +39,17 @@ pub(crate) fn assert_documented_roles(resources: &[Json], prefix: &str) {
     assert_eq!(actual, documented.collect());
 }
 
-/// Asserts that no role can read user data, which contains the cluster's secrets, or change objects that it does not name.
+/// Asserts that no role can read user data, which contains the cluster's secrets, or change objects that it does not name,
+/// and that no pod can write the tags of the provider.
 pub(crate) fn assert_limited_permissions(resources: &[Json]) {
     let policies: Vec<&Json> = of_type(resources, "aws_iam_role_policy").collect();
     assert!(policies.len() >= 10, "{policies:#?}");
-    for statement in policies.into_iter().flat_map(|policy| statements(&policy["values"]["policy"])) {
+    let all = policies.into_iter().flat_map(|policy| statements(&policy["values"]["policy"]));
+    let (denied, allowed): (Vec<Json>, Vec<Json>) = all.partition(|statement| statement["Effect"] == "Deny");
+    let reserves_tags = |it: &&Json| it["Condition"]["ForAnyValue:StringLike"]["aws:TagKeys"] == "inferadb.com/*";
+    let is_for_pods = |role: &&Json| role["values"]["assume_role_policy"].as_str().unwrap().contains("oidc-provider/");
+    assert_eq!(denied.iter().filter(reserves_tags).count(), of_type(resources, "aws_iam_role").filter(is_for_pods).count());
+    for statement in allowed {
         let actions = statement["Action"].as_array().cloned().unwrap_or_else(|| vec![statement["Action"].clone()]);
         for action in actions.iter().map(|action| action.as_str().unwrap()) {
             let reads_user_data = ["DescribeInstanceAttribute", "LaunchTemplate", "LaunchConfiguration", "*"];

@@ -61,6 +61,9 @@ pub struct AnchorResource {
     pub ownership_id: Option<OwnershipId>,
     /// Whether the resource was created completely.
     pub finished: bool,
+    /// The network that the anchor is, or is in. The cloud reports it, so no tag can change it. `None` for objects outside of
+    /// networks, such as buckets.
+    pub network_id: Option<String>,
     /// CIDR block, if the anchor is a network.
     pub cidr: Option<ipnet::Ipv4Net>,
     /// All tags of the object.
@@ -71,6 +74,11 @@ impl AnchorResource {
     /// Returns whether [`AnchorTag::Protected`] is set.
     pub fn is_protected(&self) -> bool {
         self.tags.get(tags::PROTECTED).map(String::as_str) == Some("true")
+    }
+
+    /// Returns whether the anchor has this ownership ID.
+    pub fn is_owned_by(&self, ownership_id: &str) -> bool {
+        self.ownership_id.as_ref().is_some_and(|id| id.0 == ownership_id)
     }
 
     /// Describes the resource for messages.
@@ -140,6 +148,7 @@ mod tests {
             name: name.to_owned(),
             ownership_id: None,
             finished: true,
+            network_id: None,
             cidr: None,
             tags: BTreeMap::new(),
         };

@@ -197,6 +197,8 @@ pub struct RootDisk {
     pub size_gib: u32,
     /// The cloud's name of the volume type.
     pub volume_type: String,
+    /// The user's key that encrypts it. `None` for the default key of the account. Cannot change.
+    pub encryption_key: Option<String>,
 }
 
 /// Lifecycle status of a machine.

@@ -8,12 +8,13 @@ use crate::Result;
 /// Finds buckets.
 #[async_trait]
 pub trait ObjectApi: Send + Sync {
-    /// Returns a bucket, which can be in any region of the cloud.
+    /// Returns a bucket, which can be in any region of the cloud. Every call fails unless the account `owner` owns it, which
+    /// defaults to that of the credentials.
     ///
     /// # Errors
     ///
     /// [`crate::Error::NotFound`] if it does not exist.
-    async fn bucket(&self, name: &str) -> Result<Box<dyn Bucket>>;
+    async fn bucket(&self, name: &str, owner: Option<&str>) -> Result<Box<dyn Bucket>>;
 }
 
 /// An existing bucket.

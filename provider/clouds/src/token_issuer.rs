@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use serde_json::json;
 
-use crate::{ClusterRef, Error, Result};
+use crate::{AnchorResource, ClusterRef, Error, Result};
 
 /// Path of the OpenID Connect discovery document below the URL of an issuer.
 pub const DISCOVERY: &str = ".well-known/openid-configuration";
@@ -25,6 +25,13 @@ pub trait TokenIssuerApi: Send + Sync {
     async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
         let _ = (cluster, spec);
         Err(unsupported())
+    }
+
+    /// Returns why the cloud refuses the tokens of a cluster, or accepts those of others, one sentence for each reason.
+    /// [`Self::apply_token_issuer`] reverts all of it. `keys` is [`TokenIssuerSpec::keys`], if the caller knows them.
+    async fn token_issuer_drift(&self, cluster: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
+        let _ = (cluster, keys);
+        Ok(Vec::new())
     }
 }
 

@@ -86,6 +86,7 @@ fn backup_anchor(id: &MemberId, ownership_id: &OwnershipId, backup: &BackupState
         name: id.name.clone(),
         ownership_id: Some(ownership_id.clone()),
         finished: false,
+        network_id: None,
         cidr: None,
         tags: backup.tags.clone(),
     }

@@ -9,7 +9,7 @@ use super::plan::check_protection;
 use super::state::{member_id, replacement_key};
 use crate::deletion_protection;
 use crate::diagnostics;
-use crate::ownership::{self, ReplacementKey};
+use crate::ownership::ReplacementKey;
 
 pub(super) async fn delete(
     cx: &ApplyContext<BackupResource>,
@@ -31,7 +31,7 @@ pub(super) async fn delete(
 
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchor = cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
-    let Some(anchor) = ownership::find_owned(anchor.as_slice(), &ownership_id.0) else {
+    let Some(anchor) = anchor.as_ref().filter(|anchor| anchor.is_owned_by(&ownership_id.0)) else {
         tracing::info!(backup = %id, "the backup store is already deleted, or another state has adopted it");
         return Ok(());
     };

@@ -17,7 +17,7 @@ pub(super) async fn read(cx: &ReadContext<ProviderData>, state: BackupModel) -> 
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read backup store `{id}`"), &error);
     let ownership_id = state.ownership_id.as_str().unwrap_or_default();
     let anchor = connection.cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
-    let Some(anchor) = ownership::find_owned(anchor.as_slice(), ownership_id) else { return Ok(None) };
+    let Some(anchor) = anchor.as_ref().filter(|anchor| anchor.is_owned_by(ownership_id)) else { return Ok(None) };
     let Some(existing) = connection.cloud.read_backup(&anchor.id).await.map_err(failed)? else { return Ok(None) };
     cx.provider_data.planned.add_state(ownership_id);
     let missing_tag = deletion_protection::drift(anchor, &state.deletion_protection);

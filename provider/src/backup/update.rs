@@ -25,7 +25,9 @@ pub(super) async fn update(
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
     let anchor = cloud.anchor(ResourceKind::Backup, &id.name).await.map_err(failed)?;
-    let anchor = ownership::find_owned(anchor.as_slice(), &ownership_id.0)
+    let anchor = anchor
+        .as_ref()
+        .filter(|anchor| anchor.is_owned_by(&ownership_id.0))
         .ok_or_else(|| ownership::missing(ResourceKind::Backup, &id.to_string()))?;
     // If the update fails, the state stays as it was. The next refresh shows what has changed.
     let backup = cloud.apply_backup(&spec, &clouds::ApplyContext::new(&ownership_id, Some(anchor))).await.map_err(failed)?;

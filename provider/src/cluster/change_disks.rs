@@ -47,7 +47,7 @@ pub(super) async fn change_disks(
         }
         let failed = |error: clouds::Error| diagnostics::apply_error(&format!("Cannot change the disk of node `{name}`"), &error);
         let cloud = cluster_context.cloud();
-        let disk = RootDisk { size_gib: node.disk_size, volume_type: node.disk_type.clone() };
+        let disk = RootDisk { size_gib: node.disk_size, volume_type: node.disk_type.clone(), encryption_key: None };
         tracing::info!(node = name, size_gib = disk.size_gib, disk_type = disk.volume_type, "changing the disk of the node");
         if grows {
             let prefix = format!("{}@", node.disk_size);

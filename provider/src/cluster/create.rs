@@ -2,10 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{
-    AnchorResource, AnchorTag, Cloud, ClusterSpec, ClusterState, IntegrationSpec, OwnershipId, RegionState, ResourceKind,
-    Topology,
-};
+use clouds::{AnchorResource, AnchorTag, Cloud, ClusterSpec, ClusterState, IntegrationSpec, OwnershipId, RegionState, Topology};
 use ipnet::Ipv4Net;
 use talos::secrets::SecretsBundle;
 use talos::version::KubernetesVersion;
@@ -45,7 +42,7 @@ pub(super) async fn create(
     let summary = format!("Cannot create cluster `{name}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
 
-    let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
+    let anchors = ownership::clusters(cloud, &region_context.anchor).await.map_err(failed)?;
     let ownership_id = OwnershipId::random();
     let anchor = match ownership::decide(&anchors, &region_context.scope(), &name) {
         Decision::Finished(anchor) => {
@@ -114,8 +111,8 @@ pub(super) async fn create(
         cluster_context.delete_unused_images().await;
     }
 
-    let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let anchor = ownership::find_owned(&anchors, &ownership_id.0).ok_or_else(|| modified_by_another_run(&name))?;
+    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, Some(&cluster.anchor_id)).await.map_err(failed)?;
+    let anchor = &anchor.ok_or_else(|| modified_by_another_run(&name))?;
     let state = final_state(&recorder, &plan, &bundle)?;
     deletion_protection::apply(cloud, anchor, &plan.deletion_protection).await.map_err(failed)?;
     // Last, because the next apply can resume an unfinished cluster. A finished one that no state contains needs an import.

@@ -11,6 +11,8 @@ use super::endpoints::{endpoint, host};
 use super::existing::ExistingCluster;
 use super::machines::CONTRACT_TAG;
 use super::state::pool_value;
+use super::token_issuer;
+use crate::diagnostics;
 use crate::ids::{self, MemberId};
 use crate::ownership;
 use crate::provider_data::ProviderData;
@@ -128,8 +130,12 @@ impl DataSource for ClusterDataSource {
     async fn read(&self, cx: &ReadContext<ProviderData>, config: ClusterData) -> Result<ClusterData, Diagnostics> {
         let id = MemberId::from_import(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
-        let cluster = ExistingCluster::read(&cx.provider_data, id, "`id`").await?;
-        let (health, ca) = match Box::pin(cluster.secrets()).await {
+        let mut cluster = ExistingCluster::read(&cx.provider_data, id, "`id`").await?;
+        let secrets = Box::pin(cluster.secrets()).await;
+        let drift = token_issuer::drift(&*cluster.cloud, &cluster.anchor, secrets.as_ref().ok()).await;
+        let failed = |error| diagnostics::read_error(&format!("Cannot read cluster `{}`", cluster.id), &error);
+        cluster.state.drift.extend(drift.map_err(failed)?);
+        let (health, ca) = match secrets {
             Ok(secrets) => {
                 let health = Box::pin(Health::check(&cluster, &secrets)).await;
                 (health.unwrap_or_else(|errors| Health::unknown(&errors)), Some(secrets.kubernetes_ca().to_owned()))

@@ -1,6 +1,6 @@
 //! Deletes a cluster.
 
-use clouds::{OwnershipId, ResourceKind};
+use clouds::OwnershipId;
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::model::ClusterModel;
@@ -34,8 +34,8 @@ pub(super) async fn delete(
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot delete cluster `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
-    let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let Some(anchor) = ownership::find_owned(&anchors, ownership_id) else {
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, prior.security_group_id.as_str()).await.map_err(failed)?
+    else {
         tracing::info!(cluster = id, "the cluster is already deleted, or another state has adopted it");
         return Ok(());
     };

@@ -86,7 +86,7 @@ async fn take(
 ) -> Result<(), Diagnostic> {
     let name = settings.bucket.as_str().unwrap_or_default();
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot store the snapshot", &error);
-    let bucket = &*cluster_context.cloud().bucket(name).await.map_err(failed)?;
+    let bucket = &*cluster_context.cloud().bucket(name, settings.expected_bucket_owner.as_str()).await.map_err(failed)?;
     let encryption_key = encryption_key(bucket, settings)?;
     let secrets = cluster_context.configs.secrets();
     let folder = folder(settings, prior.id.as_str().unwrap_or_default(), secrets);
@@ -138,7 +138,10 @@ async fn delete_surplus(
     settings: &EtcdSnapshots,
     cluster_id: &str,
 ) -> Result<(), clouds::Error> {
-    let bucket = cluster_context.cloud().bucket(settings.bucket.as_str().unwrap_or_default()).await?;
+    let bucket = cluster_context
+        .cloud()
+        .bucket(settings.bucket.as_str().unwrap_or_default(), settings.expected_bucket_owner.as_str())
+        .await?;
     let stored = bucket.list(&folder(settings, cluster_id, cluster_context.configs.secrets())).await?;
     let keep = usize::try_from(settings.keep.known().copied().unwrap_or(i64::MAX)).unwrap_or(usize::MAX);
     bucket.delete(&surplus(stored.into_iter().map(|object| object.key).collect(), keep)).await
@@ -156,7 +159,7 @@ pub(super) async fn store_secrets(
     let summary = format!("Cannot store the secrets of cluster `{cluster_id}` in bucket `{name}`");
     let failed =
         |error: clouds::Error| diagnostics::apply_error(&summary, &error).at(path!("etcd_snapshots").attribute("bucket"));
-    let bucket = cloud.bucket(name).await.map_err(failed)?;
+    let bucket = cloud.bucket(name, settings.expected_bucket_owner.as_str()).await.map_err(failed)?;
     let key = format!("{}{SECRETS}", folder(settings, cluster_id, secrets));
     let details = ClusterDetails {
         config_contract: cluster.config_contract.as_str().and_then(|version| TalosVersion::parse(version).ok()),
@@ -263,8 +266,9 @@ fn surplus(mut keys: Vec<String>, keep: usize) -> Vec<String> {
 
 /// Returns whether a bucket can store snapshots, as far as that is known before the apply.
 pub(super) async fn check_bucket(cloud: &dyn Cloud, settings: &EtcdSnapshots) -> Result<(), Diagnostic> {
-    let (Some(name), false) = (settings.bucket.as_str(), settings.kms_key_arn.is_unknown()) else { return Ok(()) };
-    match cloud.bucket(name).await {
+    let is_unknown = settings.kms_key_arn.is_unknown() || settings.expected_bucket_owner.is_unknown();
+    let (Some(name), false) = (settings.bucket.as_str(), is_unknown) else { return Ok(()) };
+    match cloud.bucket(name, settings.expected_bucket_owner.as_str()).await {
         Ok(bucket) => encryption_key(&*bucket, settings).and_then(|key| check_key_region(&*bucket, settings, &key)),
         // The same apply can create it.
         Err(clouds::Error::NotFound { .. }) => Ok(()),

@@ -130,6 +130,10 @@ pub(crate) struct ClusterModel {
     /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Not supported on Docker.
     #[attr(optional, validate = arn::validate_autoscaling_role)]
     pub(crate) autoscaling_role_arn: Value<String>,
+    /// ARN of a KMS key in the cluster's cloud region that encrypts the root disks. Defaults to the account's default key for
+    /// EBS. A change applies to new nodes only, and replaces the nodes of spot and autoscaling pools. Not supported on Docker.
+    #[attr(optional, validate = arn::validate_kms_key)]
+    pub(crate) disk_kms_key_arn: Value<String>,
     /// Whether to refuse to destroy or replace the cluster. The setting is stored in the cloud, as a tag. To destroy the cluster,
     /// set this to `false` and apply first.
     #[attr(optional, default = false)]
@@ -267,7 +271,7 @@ pub(crate) struct ControlPlane {
     /// replace the existing ones, one at a time. You cannot change it on an existing cluster on Docker.
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
-    /// Size of the root disk in GiB, from 10 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
+    /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
     /// a time. Not supported on Docker.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
@@ -299,7 +303,7 @@ pub(crate) struct WorkerPool {
     /// replace the existing ones, `max_surge` at a time. On Docker, create another pool instead.
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
-    /// Size of the root disk in GiB, from 10 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
+    /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
     /// a time. Not supported on Docker.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,

@@ -11,6 +11,7 @@ mod addresses;
 mod cloud;
 mod config;
 mod credentials;
+mod disk_key;
 mod etcd_snapshots;
 mod extensions;
 mod firewall;
@@ -96,6 +97,7 @@ pub(super) async fn create(
     plan_new_credentials(plan);
     let mut errors = Diagnostics::new();
     check_tags(plan, &mut errors);
+    disk_key::check_region(plan, &mut errors);
     let cloud = parse_region_id(&plan.region_id).ok().map(|region_id| region_id.cloud_region.provider_type);
     plan_extensions(cx, cloud, None, config, plan).await?;
     let planned = desired_nodes(plan);
@@ -186,9 +188,11 @@ pub(super) async fn update(
     check_update(prior, plan, cloud)?;
     plan_extensions(cx, Some(cloud), Some(prior), config, plan).await?;
     warn_about_addons(cx, prior, plan);
+    disk_key::warn_about_change(cx, prior, plan);
     etcd_snapshots::warn_about_restore(cx, prior, plan);
     let mut errors = Diagnostics::new();
     check_tags(plan, &mut errors);
+    disk_key::check_region(plan, &mut errors);
     let secrets = private.and_then(|private| private.bundle.as_ref());
     integration::plan_existing(cx, &region_id, secrets, (prior, config), plan, &mut errors);
     check_overlap(plan, None, &mut errors);

@@ -270,7 +270,11 @@ impl ClusterContext<'_> {
             zone: subnet.zone.clone(),
             subnet_id: subnet.id.clone(),
             public_address: self.region_context.region.topology == Topology::Public,
-            root_disk: RootDisk { size_gib: node.disk_size, volume_type: node.disk_type.clone() },
+            root_disk: RootDisk {
+                size_gib: node.disk_size,
+                volume_type: node.disk_type.clone(),
+                encryption_key: model.disk_kms_key_arn.known().cloned(),
+            },
             user_data: Zeroizing::new(config.to_yaml().as_bytes().to_vec()),
             bundle_fingerprint: self.configs.bundle_fingerprint(),
             metadata_hop_limit: METADATA_HOP_LIMIT,

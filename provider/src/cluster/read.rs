@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{Cloud, ClusterState, Machine, MachineStatus, ResourceKind};
+use clouds::{Cloud, ClusterState, Machine, MachineStatus};
 use tf_provider::{Diagnostics, ReadContext, Value};
 
 use super::endpoints::set_endpoints;
@@ -30,9 +30,8 @@ pub(super) async fn read(
     let summary = format!("Cannot read cluster `{id}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
 
-    let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let Some((ownership_id, anchor)) =
-        state.ownership_id.as_str().and_then(|id| Some((id, ownership::find_owned(&anchors, id)?)))
+    let ownership_id = state.ownership_id.as_str().unwrap_or_default();
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.security_group_id.as_str()).await.map_err(failed)?
     else {
         tracing::info!(cluster = id, "the cluster no longer exists, or another state has adopted it");
         return Ok(None);
@@ -69,6 +68,7 @@ pub(super) async fn read(
         let name = state.name.as_str().unwrap_or_default();
         state.cloud_cluster_id = controller.map(|controller| (controller.cluster_id)(&region_id.scope(), name)).into();
     }
+    cluster.drift.extend(token_issuer::drift(cloud, anchor, bundle).await.map_err(failed)?);
     set_drift(&mut state, &cluster, &spares);
     let running = running_nodes::ask(cx, bundle, &state, &machines).await;
     running_nodes::refresh_versions(&mut state, bundle, &machines, &running);

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use clouds::{AnchorResource, Cloud, RegionState, ResourceKind, Scope, Subnet};
+use clouds::{AnchorResource, Cloud, RegionState, Scope, Subnet};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
 use super::desired::DesiredNode;
 use crate::diagnostics;
 use crate::ids::{MemberId, RegionId};
+use crate::ownership;
 use crate::provider_data::ProviderData;
 
 /// An existing region, and the connection to its cloud.
@@ -16,6 +17,7 @@ pub(super) struct RegionContext {
     pub(super) cloud: Arc<dyn Cloud>,
     pub(super) account_id: String,
     pub(super) region_id: RegionId,
+    pub(super) anchor: AnchorResource,
     pub(super) region: RegionState,
     /// Host of the Image Factory.
     pub(super) image_factory: String,
@@ -30,8 +32,8 @@ impl RegionContext {
         let cloud = connection.cloud;
         let summary = format!("Cannot read region `{region_id}`");
         let failed = |error: clouds::Error| diagnostics::read_error(&summary, &error);
-        let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-        let anchor = region_anchor(&anchors, &region_id.scope()).ok_or_else(|| missing_region(&region_id))?;
+        let anchor = ownership::region(&*cloud, &region_id.scope()).await.map_err(failed)?;
+        let anchor = anchor.ok_or_else(|| missing_region(&region_id))?;
         if !anchor.finished {
             return Err(Diagnostic::error(format!("Region `{region_id}` is unfinished"))
                 .detail("Its creation was interrupted. Apply its `inferadb_region` first. The cluster was not changed.")
@@ -40,7 +42,7 @@ impl RegionContext {
         }
         let region = cloud.read_region(&anchor.id).await.map_err(failed)?.ok_or_else(|| missing_region(&region_id))?;
         let image_factory = provider.image_factory().to_owned();
-        Ok(Self { cloud, account_id: connection.account_id, region_id, region, image_factory })
+        Ok(Self { cloud, account_id: connection.account_id, region_id, anchor, region, image_factory })
     }
 
     pub(super) fn scope(&self) -> Scope {
@@ -99,11 +101,6 @@ pub(super) fn parse_region_id(id: &Value<String>) -> Result<RegionId, Diagnostic
     let text = id.as_str().unwrap_or_default();
     text.parse()
         .map_err(|error| Diagnostic::error("Invalid `region_id`").detail(format!("{error}")).at(path!("region_id")).into())
-}
-
-/// Finds the anchor of a region. If there are duplicates, prefers a finished one.
-pub(super) fn region_anchor<'a>(anchors: &'a [AnchorResource], scope: &Scope) -> Option<&'a AnchorResource> {
-    anchors.iter().filter(|anchor| anchor.scope == *scope).max_by_key(|anchor| anchor.finished)
 }
 
 /// Checks that the region belongs to the provider's environment.

@@ -42,11 +42,15 @@ impl Restore {
         let Some(settings) = plan.restore_from.known() else { return Ok(None) };
         let (Some(name), Some(key)) = (settings.bucket.as_str(), settings.key.as_str()) else { return Ok(None) };
         let Some(secrets_key) = secrets_key(settings, key) else { return Ok(None) };
+        if settings.expected_bucket_owner.is_unknown() {
+            return Ok(None);
+        }
         let summary = format!("Cannot read the etcd snapshot in bucket `{name}`");
         let failed = |attribute: &'static str, error: &clouds::Error| {
             diagnostics::read_error(&summary, error).at(path!("restore_from").attribute(attribute))
         };
-        let bucket = cloud.bucket(name).await.map_err(|error| failed("bucket", &error))?;
+        let bucket =
+            cloud.bucket(name, settings.expected_bucket_owner.as_str()).await.map_err(|error| failed("bucket", &error))?;
         let objects = bucket.list(key).await.map_err(|error| failed("key", &error))?;
         let Some(snapshot) = objects.iter().find(|object| object.key == key) else {
             return Err(Diagnostic::error(format!("Bucket `{name}` has no object `{key}`"))

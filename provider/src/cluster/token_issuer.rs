@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{ClusterRef, ClusterState, TokenIssuer, TokenIssuerSpec, issuer_documents};
+use clouds::{AnchorResource, Cloud, ClusterRef, ClusterState, TokenIssuer, TokenIssuerSpec, issuer_documents};
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Value};
 
@@ -34,6 +34,16 @@ pub(super) async fn apply(
     let issuer = issuer.map_err(|error| diagnostics::apply_error(&summary, &error))?;
     set_attributes(plan, &issuer, &spec.keys);
     Ok(())
+}
+
+/// Returns the out-of-band changes to the issuer. Without the secrets, the published keys cannot be compared.
+pub(super) async fn drift(
+    cloud: &dyn Cloud,
+    anchor: &AnchorResource,
+    bundle: Option<&SecretsBundle>,
+) -> clouds::Result<Vec<String>> {
+    let keys = bundle.and_then(|bundle| bundle.service_account_keys().ok());
+    cloud.token_issuer_drift(anchor, keys.as_deref()).await
 }
 
 /// Returns the public keys of the cluster's service accounts.

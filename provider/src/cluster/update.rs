@@ -1,6 +1,6 @@
 //! Updates a cluster in place.
 
-use clouds::{AnchorTag, ClusterState, OwnershipId, ResourceKind};
+use clouds::{AnchorTag, ClusterState, OwnershipId};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::bootstrap::{rejoin_learners, wait_for_voters};
@@ -63,9 +63,9 @@ pub(super) async fn update(
     let summary = format!("Cannot update cluster `{name}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
 
-    let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
-    let anchor = ownership::find_owned(&anchors, &ownership_id.0).ok_or_else(|| modified_by_another_run(&name))?.clone();
+    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.security_group_id.as_str()).await.map_err(failed)?;
+    let anchor = anchor.ok_or_else(|| modified_by_another_run(&name))?;
     deletion_protection::apply(cloud, &anchor, &plan.deletion_protection).await.map_err(failed)?;
     let (mut existing, spares) = select_nodes(cloud.machines(&anchor.id).await.map_err(failed)?, &prior);
     let bundle = match private.and_then(|private| private.bundle) {
@@ -172,9 +172,10 @@ async fn update_protection(
     let region_id = parse_region_id(&prior.region_id)?;
     let id = prior.id.as_str().unwrap_or_default();
     let connection = cx.provider_data.connection_for(id, &region_id.cloud_region, &prior.environment, &prior.account_id).await?;
-    let anchors = connection.cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
     let ownership_id = prior.ownership_id.as_str().unwrap_or_default();
-    let anchor = ownership::find_owned(&anchors, ownership_id).ok_or_else(|| modified_by_another_run(name))?;
+    let anchor =
+        ownership::owned_cluster(&*connection.cloud, ownership_id, prior.security_group_id.as_str()).await.map_err(failed)?;
+    let anchor = &anchor.ok_or_else(|| modified_by_another_run(name))?;
     deletion_protection::apply(&*connection.cloud, anchor, &plan.deletion_protection).await.map_err(failed)?;
     Ok(())
 }

@@ -71,8 +71,8 @@ pub(super) fn max_surge(nodes: &i64) -> Validation {
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "the derive passes attributes by reference")]
 pub(super) fn disk_size(gib: &i64) -> Validation {
-    // Talos needs 10 GiB. `gp2` volumes on AWS have at most 16 TiB.
-    if (10..=16_384).contains(gib) { Ok(()) } else { Err(format!("Use 10 to 16384 GiB, not {gib}.")) }
+    // Talos' images for clouds have 11,193 MiB. `gp2` volumes on AWS have at most 16 TiB.
+    if (11..=16_384).contains(gib) { Ok(()) } else { Err(format!("Use 11 to 16384 GiB, not {gib}.")) }
 }
 
 pub(super) fn disk_type(name: &str) -> Validation {

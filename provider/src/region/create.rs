@@ -90,7 +90,7 @@ async fn adopt(
     checkpoint(ownership_id);
     check_dns_zone(cloud, spec).await?;
     if replace {
-        delete_unfinished_members(cloud, id).await?;
+        delete_unfinished_members(cloud, id, &anchor).await?;
         let failed = |error: clouds::Error| diagnostics::apply_error(&format!("Cannot replace region `{id}`"), &error);
         cloud.delete_region(&anchor.id, ownership_id).await.map_err(failed)?;
         return Ok(None);
@@ -112,6 +112,7 @@ pub(super) async fn mark_finished(
         name: id.name.clone(),
         ownership_id: Some(ownership_id.clone()),
         finished: false,
+        network_id: Some(region.network_id.clone()),
         cidr: region.cidr,
         tags: region.tags.clone(),
     };

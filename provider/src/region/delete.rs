@@ -27,21 +27,25 @@ pub(super) async fn delete(
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
 
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
-    let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    let Some(anchor) = ownership::find_owned(&anchors, &ownership_id.0) else {
+    let anchor = ownership::owned_region(cloud, &id.scope(), &ownership_id.0, prior.network_id.as_str()).await.map_err(failed)?;
+    let Some(anchor) = anchor else {
         tracing::info!(region = %id, "the region is already deleted, or another state has adopted it");
         return Ok(());
     };
-    delete_unfinished_members(cloud, &id).await?;
+    delete_unfinished_members(cloud, &id, &anchor).await?;
     cloud.delete_region(&anchor.id, &ownership_id).await.map_err(failed)?;
     Ok(())
 }
 
 /// Deletes the unfinished clusters and backup stores of a region. Fails if it has finished ones.
-pub(super) async fn delete_unfinished_members(cloud: &dyn Cloud, id: &RegionId) -> Result<(), Diagnostics> {
+pub(super) async fn delete_unfinished_members(
+    cloud: &dyn Cloud,
+    id: &RegionId,
+    region: &AnchorResource,
+) -> Result<(), Diagnostics> {
     let summary = format!("Cannot delete region `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
-    let members = members(cloud, id).await.map_err(failed)?;
+    let members = members(cloud, region).await.map_err(failed)?;
     if let Some(error) = in_use(id, &members) {
         return Err(error.into());
     }
@@ -52,10 +56,10 @@ pub(super) async fn delete_unfinished_members(cloud: &dyn Cloud, id: &RegionId) 
 }
 
 /// Lists the clusters and backup stores of a region.
-pub(super) async fn members(cloud: &dyn Cloud, id: &RegionId) -> clouds::Result<Vec<AnchorResource>> {
-    let mut members = cloud.anchors(ResourceKind::Cluster).await?;
+pub(super) async fn members(cloud: &dyn Cloud, region: &AnchorResource) -> clouds::Result<Vec<AnchorResource>> {
+    let mut members = ownership::clusters(cloud, region).await?;
     members.extend(cloud.anchors(ResourceKind::Backup).await?);
-    members.retain(|anchor| anchor.scope == id.scope());
+    members.retain(|anchor| anchor.scope == region.scope);
     Ok(members)
 }
 
@@ -93,6 +97,7 @@ mod tests {
             name: name.into(),
             ownership_id: None,
             finished,
+            network_id: None,
             cidr: None,
             tags: BTreeMap::new(),
         };

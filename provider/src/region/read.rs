@@ -1,6 +1,5 @@
 //! Refreshes the state of a region from the cloud.
 
-use clouds::ResourceKind;
 use tf_provider::{Diagnostics, ReadContext};
 
 use super::model::RegionModel;
@@ -15,8 +14,8 @@ pub(super) async fn read(cx: &ReadContext<ProviderData>, state: RegionModel) -> 
         cx.provider_data.connection_for(&id.to_string(), &id.cloud_region, &state.environment, &state.account_id).await?;
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{id}`"), &error);
     let ownership_id = state.ownership_id.as_str().unwrap_or_default();
-    let anchors = connection.cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    let Some(anchor) = ownership::find_owned(&anchors, ownership_id) else { return Ok(None) };
+    let anchor = ownership::owned_region(&*connection.cloud, &id.scope(), ownership_id, state.network_id.as_str()).await;
+    let Some(anchor) = &anchor.map_err(failed)? else { return Ok(None) };
     let Some(existing) = connection.cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(None) };
     cx.provider_data.planned.add_state(ownership_id);
     Ok(Some(refreshed(&state, &existing, ownership::status(anchor))))

@@ -28,9 +28,8 @@ pub(super) async fn update(
     let summary = format!("Cannot update region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let ownership_id = OwnershipId(prior.ownership_id.as_str().unwrap_or_default().to_owned());
-    let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    let anchor = ownership::find_owned(&anchors, &ownership_id.0)
-        .ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;
+    let anchor = ownership::owned_region(cloud, &id.scope(), &ownership_id.0, prior.network_id.as_str()).await.map_err(failed)?;
+    let anchor = &anchor.ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;
     // If the update fails, the state stays as it was. The next refresh shows what has changed.
     let region = cloud.apply_region(&spec, &clouds::ApplyContext::new(&ownership_id, Some(anchor))).await.map_err(failed)?;
     if !anchor.finished {

@@ -34,3 +34,19 @@ resource "aws_iam_role_policy" "this" {
   role   = aws_iam_role.this.name
   policy = each.value
 }
+
+# The provider `inferadb` recognizes its objects by these tags, so no policy may let a pod write them.
+resource "aws_iam_role_policy" "reserved_tags" {
+  name = "inferadb-reserved-tags"
+  role = aws_iam_role.this.name
+
+  policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [{
+      Effect    = "Deny"
+      Action    = "*"
+      Resource  = "*"
+      Condition = { "ForAnyValue:StringLike" = { "aws:TagKeys" = "inferadb.com/*" } }
+    }]
+  })
+}

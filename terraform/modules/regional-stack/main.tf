@@ -61,6 +61,7 @@ module "cluster" {
   control_plane_instance_profile = var.control_plane_instance_profile
   worker_instance_profile        = var.worker_instance_profile
   autoscaling_role_arn           = var.autoscaling_role_arn
+  disk_kms_key_arn               = var.disk_kms_key_arn
 
   pod_cidr     = var.pod_cidr
   service_cidr = var.service_cidr

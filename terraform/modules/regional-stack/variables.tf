@@ -169,6 +169,12 @@ variable "control_plane" {
   default = {}
 }
 
+variable "disk_kms_key_arn" {
+  description = "ARN of a KMS key in the cluster's cloud region that encrypts the root disks of new nodes. Defaults to the account's default key for EBS."
+  type        = string
+  default     = null
+}
+
 variable "worker_pools" {
   description = "Worker pools by name. See the module `talos-cluster`. The pool `database` is reserved for FoundationDB. Without it, FoundationDB shares the other pools."
   type = map(object({
@@ -354,10 +360,11 @@ variable "backup" {
 variable "etcd_snapshots" {
   description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`."
   type = object({
-    bucket      = string
-    prefix      = optional(string)
-    keep        = optional(number, 10)
-    kms_key_arn = optional(string)
+    bucket                = string
+    expected_bucket_owner = optional(string)
+    prefix                = optional(string)
+    keep                  = optional(number, 10)
+    kms_key_arn           = optional(string)
   })
   default = null
 }
@@ -365,9 +372,10 @@ variable "etcd_snapshots" {
 variable "restore_from" {
   description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
   type = object({
-    bucket      = string
-    key         = string
-    secrets_key = optional(string)
+    bucket                = string
+    expected_bucket_owner = optional(string)
+    key                   = string
+    secrets_key           = optional(string)
   })
   default = null
 }

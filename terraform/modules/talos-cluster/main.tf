@@ -23,6 +23,7 @@ resource "inferadb_cluster" "this" {
   control_plane_instance_profile = var.control_plane_instance_profile
   worker_instance_profile        = var.worker_instance_profile
   autoscaling_role_arn           = var.autoscaling_role_arn
+  disk_kms_key_arn               = var.disk_kms_key_arn
 
   pod_cidr                     = var.pod_cidr
   service_cidr                 = var.service_cidr
@@ -85,10 +86,11 @@ resource "inferadb_cluster" "this" {
     for_each = var.etcd_snapshots[*]
 
     content {
-      bucket      = etcd_snapshots.value.bucket
-      prefix      = etcd_snapshots.value.prefix
-      keep        = etcd_snapshots.value.keep
-      kms_key_arn = etcd_snapshots.value.kms_key_arn
+      bucket                = etcd_snapshots.value.bucket
+      expected_bucket_owner = etcd_snapshots.value.expected_bucket_owner
+      prefix                = etcd_snapshots.value.prefix
+      keep                  = etcd_snapshots.value.keep
+      kms_key_arn           = etcd_snapshots.value.kms_key_arn
     }
   }
 
@@ -96,9 +98,10 @@ resource "inferadb_cluster" "this" {
     for_each = var.restore_from[*]
 
     content {
-      bucket      = restore_from.value.bucket
-      key         = restore_from.value.key
-      secrets_key = restore_from.value.secrets_key
+      bucket                = restore_from.value.bucket
+      expected_bucket_owner = restore_from.value.expected_bucket_owner
+      key                   = restore_from.value.key
+      secrets_key           = restore_from.value.secrets_key
     }
   }
 

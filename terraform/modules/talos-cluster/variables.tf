@@ -94,6 +94,12 @@ variable "control_plane" {
   }
 }
 
+variable "disk_kms_key_arn" {
+  description = "ARN of a KMS key in the cluster's cloud region that encrypts the root disks of new nodes. Defaults to the account's default key for EBS."
+  type        = string
+  default     = null
+}
+
 variable "worker_pools" {
   description = "Worker pools by name. Nodes have the label `inferadb.com/pool=NAME`. `zones` defaults to the region's zones. `config_patches` are applied after the cluster's. With `spot` or `autoscaling`, the pool consists of Auto Scaling groups, and its nodes are not in the output `nodes`. Pools are sorted by `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
   type = map(object({
@@ -137,8 +143,8 @@ variable "worker_pools" {
   }
 
   validation {
-    condition     = alltrue([for pool in values(var.worker_pools) : pool.disk_size == null || try(pool.disk_size >= 10 && pool.disk_size <= 16384, false)])
-    error_message = "`disk_size` must be 10 to 16384 GiB."
+    condition     = alltrue([for pool in values(var.worker_pools) : pool.disk_size == null || try(pool.disk_size >= 11 && pool.disk_size <= 16384, false)])
+    error_message = "`disk_size` must be 11 to 16384 GiB."
   }
 
   validation {
@@ -283,10 +289,11 @@ variable "autoscaling_role_arn" {
 variable "etcd_snapshots" {
   description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`."
   type = object({
-    bucket      = string
-    prefix      = optional(string)
-    keep        = optional(number, 10)
-    kms_key_arn = optional(string)
+    bucket                = string
+    expected_bucket_owner = optional(string)
+    prefix                = optional(string)
+    keep                  = optional(number, 10)
+    kms_key_arn           = optional(string)
   })
   default = null
 }
@@ -294,9 +301,10 @@ variable "etcd_snapshots" {
 variable "restore_from" {
   description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
   type = object({
-    bucket      = string
-    key         = string
-    secrets_key = optional(string)
+    bucket                = string
+    expected_bucket_owner = optional(string)
+    key                   = string
+    secrets_key           = optional(string)
   })
   default = null
 }

@@ -51,6 +51,9 @@ pub(crate) async fn execute(cloud: &Arc<Cloud>, mut request: Request, ticket: &T
         ticket.note("Unreviewed", true);
         cloud.state().unreviewed.insert(format!("{}:{}", request.service_name, request.action));
     }
+    if let Some(owner) = s3::owners::expected(&request) {
+        ticket.note("ExpectedBucketOwner", owner);
+    }
     let page = paging::take(&mut request)?;
     let response = match request.service {
         Service::AutoScaling => autoscaling::execute(cloud, &request, account).await,

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
+use crate::harness::imports::import_region_and_cluster;
 use crate::harness::signals::Signal;
 use crate::harness::world::World;
 
@@ -82,4 +83,36 @@ async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
+}
+
+#[acceptance]
+async fn disks_use_the_key_of_the_user(kind: Kind) {
+    const KEYS: &str = "
+volumes = boto3.client('ec2').describe_volumes()['Volumes']
+print(sorted(volume['KmsKeyId'].split('/')[-1] for volume in volumes if volume['State'] == 'in-use' and volume['Encrypted']))";
+    let world = World::start().await;
+    let with_key = |region: &str, key: &str| {
+        world.cluster().with_cluster(|it| {
+            (it.control_plane, it.workers) = (1, 1);
+            it.extra = format!(
+                "disk_kms_key_arn = \"arn:aws:kms:{region}:123456789012:key/{key}\"\n\
+                 worker_pool {{\nname = \"spot\"\nmachine_type = \"large\"\ncount = 1\nzones = [\"us-east-1a\"]\nspot {{\n}}\n}}"
+            );
+        })
+    };
+    let workspace = world.workspace(kind, &with_key("us-west-2", "first"));
+    workspace.plan().await.unwrap().fails().says(&["The KMS key is in `us-west-2`, but the cluster is in `us-east-1`"]);
+    workspace.write("main.tf", &with_key("us-east-1", "first").hcl()).unwrap();
+    workspace.apply().await.unwrap().succeeds();
+    assert_eq!(world.run_boto3(KEYS).await, "['first', 'first', 'first']");
+
+    let imported = workspace.copy().unwrap();
+    import_region_and_cluster(&imported).await;
+    imported.plan().await.unwrap().is_empty_plan();
+
+    workspace.write("main.tf", &with_key("us-east-1", "second").hcl()).unwrap();
+    let plan = workspace.plan().await.unwrap().has_changes();
+    plan.warns(&["Existing nodes keep the key of their disks"]).warns(&["Replace all nodes of pool spot"]);
+    workspace.apply_plan().await.unwrap().succeeds();
+    assert_eq!(world.run_boto3(KEYS).await, "['first', 'first', 'second']");
 }

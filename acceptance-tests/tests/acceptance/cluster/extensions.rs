@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
-use sandbox::SandboxConfig;
 use sandbox::ledger::{Call, Injection, Matcher};
+use sandbox::{DiskImageSize, SandboxConfig};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpListener;
 
 use crate::harness::assertions::{self, cluster};
 use crate::harness::configuration::Configuration;
@@ -125,7 +127,7 @@ async fn changes_extensions_of_a_running_cluster(kind: Kind) {
 
 /// Creates a cluster with nodes of two architectures, and imports it into another state.
 async fn creates_and_imports(kind: Kind, encrypts_disks: bool) {
-    let mut config = SandboxConfig::default();
+    let mut config = SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() };
     config.aws.encrypts_disks = encrypts_disks;
     let world = World::start_with(config).await;
     let configuration = small(&world, 1, &["siderolabs/iscsi-tools", "siderolabs/util-linux-tools"])
@@ -153,6 +155,56 @@ async fn creates_and_imports_if_disks_are_not_encrypted(kind: Kind) {
 #[acceptance]
 async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
     creates_and_imports(kind, true).await;
+}
+
+/// The last block of the image is beyond 10 GiB.
+#[acceptance]
+async fn uploads_an_image_of_the_real_size(kind: Kind) {
+    let world = World::start_with(SandboxConfig::default()).await;
+    let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tools"]));
+    workspace.apply().await.unwrap().succeeds();
+    assert_extended(&world, &workspace).await;
+    let sizes = "print([it['VolumeSize'] for it in boto3.client('ec2').describe_snapshots(OwnerIds=['self'])['Snapshots']])";
+    assert_eq!(world.run_boto3(sizes).await, "[11]");
+}
+
+/// Whoever can create snapshots, such as a storage driver, can give one the description of the provider's.
+#[acceptance]
+async fn nodes_boot_from_no_image_or_snapshot_without_the_tags(kind: Kind) {
+    const UNTAG: &str = "
+ec2 = boto3.client('ec2')
+[image] = ec2.describe_images(Owners=['self'])['Images']
+snapshot = image['BlockDeviceMappings'][0]['Ebs']['SnapshotId']
+ec2.delete_tags(Resources=[image['ImageId'], snapshot], Tags=[{'Key': tag['Key']} for tag in image['Tags']])
+print(image['ImageId'])";
+    let world = World::start().await;
+    let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/gvisor"]));
+    workspace.apply().await.unwrap().succeeds();
+    let image = world.run_boto3(UNTAG).await;
+    workspace.write("main.tf", &small(&world, 1, &["siderolabs/gvisor"]).hcl()).unwrap();
+    workspace.apply().await.unwrap().fails().says(&[&image, "does not belong to this resource"]);
+    world.run_boto3(&format!("boto3.client('ec2').deregister_image(ImageId='{image}')")).await;
+    workspace.apply().await.unwrap().succeeds();
+    assert_eq!(world.aws().created()["StartSnapshot"], 2);
+}
+
+/// Unit tests cover the rule for each kind of redirect.
+#[acceptance]
+async fn refuses_an_image_factory_that_redirects_to_http(kind: Kind) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let host = listener.local_addr().unwrap();
+    let server = tokio::spawn(async move {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let _ = stream.read(&mut [0; 4096]).await;
+            let response = "HTTP/1.1 307 Temporary Redirect\r\nLocation: http://storage.invalid/x\r\nContent-Length: 0\r\n\r\n";
+            let _ = stream.write_all(response.as_bytes()).await;
+        }
+    });
+    let world = World::start().await;
+    let configuration =
+        small(&world, 0, &["siderolabs/gvisor"]).with(|it| it.provider_extra = format!("image_factory = \"{host}\""));
+    world.workspace(kind, &configuration).plan().await.unwrap().fails().says(&["redirects to `storage.invalid` without HTTPS"]);
+    server.abort();
 }
 
 #[acceptance(slow)]

@@ -7,7 +7,7 @@ use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
-use sandbox::{Object, Sandbox, SandboxConfig};
+use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig};
 
 use super::assertions;
 use super::configuration::Configuration;
@@ -47,9 +47,9 @@ pub(crate) fn tool(kind: Kind) -> Tool {
 }
 
 impl World {
-    /// Starts a sandbox of AWS.
+    /// Starts a sandbox of AWS, with small disk images.
     pub(crate) async fn start() -> Self {
-        Self::start_with(SandboxConfig::default()).await
+        Self::start_with(SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() }).await
     }
 
     /// Starts a sandbox of AWS with this configuration.
@@ -157,7 +157,12 @@ impl World {
 
     /// Runs a Python script with boto3, for out-of-band changes. Returns its output.
     pub(crate) async fn run_boto3(&self, script: &str) -> String {
-        let output = assertions::python(&format!("import json, time\nimport boto3\n{script}"), self.aws().env()).await;
+        self.run_boto3_in(0, script).await
+    }
+
+    /// Runs such a script in another account: 1 is that of a stranger.
+    pub(crate) async fn run_boto3_in(&self, account: usize, script: &str) -> String {
+        let output = assertions::python(&format!("import json, time\nimport boto3\n{script}"), self.aws().env_of(account)).await;
         String::from_utf8_lossy(&output).trim().to_owned()
     }
 

@@ -1,6 +1,7 @@
 //! Which state manages a resource, and what happens to resources of others.
 
 mod create_before_destroy;
+mod forged_objects;
 mod import;
 mod lost_state;
 mod shared_account;

@@ -1,6 +1,8 @@
 //! Credentials, secrets and permissions.
 
+mod bucket_owners;
 mod credentials;
+mod oidc_issuer;
 mod permissions;
 mod secrets;
 mod short_lived_credentials;

@@ -181,6 +181,7 @@ async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     assert_eq!(world.run_boto3(PRINT_AUDIENCES).await, "");
     apply(&workspace, &with("tags = { new = \"1\" }")).await;
     assert_eq!(world.run_boto3(PRINT_AUDIENCES).await, "sts.amazonaws.com");
+    super::oidc_issuer::tamper(&world).await;
     apply(&workspace, &with("permissions_boundary = \"arn:aws:iam::123456789012:policy/boundary\"")).await;
 
     world.aws().set_policy(None);

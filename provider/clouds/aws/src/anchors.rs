@@ -33,6 +33,7 @@ pub(crate) fn from_tags(kind: ResourceKind, id: &str, tags: Tags) -> Option<Anch
         scope,
         ownership_id: tags.get(tags::OWNERSHIP_ID).cloned().map(OwnershipId),
         finished: tags.get(tags::COMPLETION).map(String::as_str) == Some(tags::FINISHED),
+        network_id: None,
         cidr: None,
         tags,
     })
@@ -40,6 +41,7 @@ pub(crate) fn from_tags(kind: ResourceKind, id: &str, tags: Tags) -> Option<Anch
 
 pub(crate) fn from_vpc(vpc: &Vpc) -> Option<AnchorResource> {
     let mut anchor = from_tags(ResourceKind::Region, vpc.vpc_id()?, tags::from_ec2(vpc.tags()))?;
+    anchor.network_id.clone_from(&vpc.vpc_id);
     anchor.cidr = vpc.cidr_block().and_then(|cidr| cidr.parse().ok());
     Some(anchor)
 }
@@ -51,14 +53,14 @@ fn from_ingress_group(group: &SecurityGroup, vpcs: &[Vpc]) -> Option<AnchorResou
         return None;
     }
     let vpc = vpcs.iter().find(|vpc| vpc.vpc_id() == group.vpc_id())?;
-    anchor.tags.insert(tags::NETWORK.to_owned(), vpc.vpc_id()?.to_owned());
+    anchor.network_id.clone_from(&vpc.vpc_id);
     anchor.cidr = vpc.cidr_block().and_then(|cidr| cidr.parse().ok());
     Some(anchor)
 }
 
-/// Returns the VPC of a region.
-pub(crate) fn vpc_id(region: &AnchorResource) -> &str {
-    region.tags.get(tags::NETWORK).unwrap_or(&region.id)
+/// Returns the VPC of a region or a cluster.
+pub(crate) fn vpc_id(anchor: &AnchorResource) -> &str {
+    anchor.network_id.as_deref().unwrap_or_default()
 }
 
 /// Returns whether the region uses a VPC that existed before it.
@@ -76,7 +78,7 @@ pub(crate) fn topology(region: &AnchorResource) -> Topology {
 pub(crate) fn from_security_group(group: &SecurityGroup) -> Option<AnchorResource> {
     let anchor = from_tags(ResourceKind::Cluster, group.group_id()?, tags::from_ec2(group.tags()))?;
     let name = naming::nodes_security_group(&anchor.scope, &anchor.name);
-    (group.group_name() == Some(name.as_str())).then_some(anchor)
+    (group.group_name() == Some(name.as_str())).then(|| AnchorResource { network_id: group.vpc_id.clone(), ..anchor })
 }
 
 /// Sorts finished anchors first, then the oldest.

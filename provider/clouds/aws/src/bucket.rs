@@ -19,14 +19,14 @@ pub(crate) const OTHER_REGION: &[&str] =
 /// Maximum page size of `ListObjectVersions` and maximum batch size of `DeleteObjects`.
 pub(crate) const PAGE: i32 = 1000;
 
-/// Returns an S3 client for a region.
-pub(crate) fn client(aws: &Aws, region: &str) -> Client {
-    if region == aws.region() { aws.clients().s3.clone() } else { aws.clients().s3_in(region) }
+/// Returns a client for the buckets that the account of the credentials has in a region.
+pub(crate) async fn client(aws: &Aws, region: &str) -> Result<Client> {
+    Ok(aws.clients().s3.get(region, &aws.identity().await?.account).await)
 }
 
 /// Lists the names of the account's buckets in a region.
 pub(crate) async fn names(aws: &Aws, region: &str) -> Result<Vec<String>> {
-    let client = &client(aws, region);
+    let client = &client(aws, region).await?;
     let buckets = pages(
         aws,
         Api::S3,
@@ -41,7 +41,7 @@ pub(crate) async fn names(aws: &Aws, region: &str) -> Result<Vec<String>> {
 
 /// Returns the tags of a bucket, or `None` if this account has no such bucket.
 pub(crate) async fn tags(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Tags>> {
-    let client = client(aws, region);
+    let client = client(aws, region).await?;
     let answer = aws
         .call(Api::S3, "s3:GetBucketTagging", format!("bucket `{bucket}`"))
         .send(|| client.get_bucket_tagging().bucket(bucket).send())
@@ -79,7 +79,7 @@ pub(crate) async fn update_tags(aws: &Aws, region: &str, bucket: &str, set: &Tag
 }
 
 async fn put_tags(aws: &Aws, region: &str, bucket: &str, all: &Tags) -> Result<()> {
-    let client = client(aws, region);
+    let client = client(aws, region).await?;
     // Tags that AWS sets cannot be written.
     let writable: Tags = all.iter().filter(|(key, _)| !key.starts_with("aws:")).map(|(k, v)| (k.clone(), v.clone())).collect();
     let object = format!("bucket `{bucket}`");
@@ -103,7 +103,7 @@ pub(crate) fn invalid_request(object: &str, error: &dyn std::error::Error) -> Er
 ///
 /// [`Error::NotOwned`] if another account or another region has a bucket with this name.
 pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, wanted: &Tags) -> Result<Tags> {
-    let client = client(aws, region);
+    let client = client(aws, region).await?;
     let object = format!("bucket `{bucket}`");
     if let Some(existing) = tags(aws, region, bucket).await? {
         return Ok(existing);
@@ -159,7 +159,7 @@ pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, wanted: &Tags)
 ///
 /// [`Error::NotEmpty`] if it contains objects.
 pub(crate) async fn delete(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
-    let client = client(aws, region);
+    let client = client(aws, region).await?;
     let object = format!("bucket `{bucket}`");
     let result =
         aws.call(Api::S3, "s3:DeleteBucket", object.as_str()).send(|| client.delete_bucket().bucket(bucket).send()).await;

@@ -1,5 +1,6 @@
 //! Objects in a bucket.
 
+use aws_sdk_s3::Client;
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
 use clouds::{Error, Result};
 
@@ -12,7 +13,7 @@ const MAX_PAGES: usize = 100_000;
 
 /// Returns whether the bucket has no versions and no delete markers.
 pub(crate) async fn is_empty(aws: &Aws, region: &str, bucket: &str) -> Result<bool> {
-    let client = client(aws, region);
+    let client = client(aws, region).await?;
     let first = aws
         .call(Api::S3, "s3:ListBucketVersions", format!("bucket `{bucket}`"))
         .send(|| client.list_object_versions().bucket(bucket).max_keys(1).send())
@@ -24,9 +25,32 @@ pub(crate) async fn is_empty(aws: &Aws, region: &str, bucket: &str) -> Result<bo
     }
 }
 
+/// Deletes the objects with these keys.
+pub(crate) async fn delete(aws: &Aws, client: &Client, bucket: &str, keys: &[String]) -> Result<()> {
+    let object = format!("objects in bucket `{bucket}`");
+    for keys in keys.chunks(usize::try_from(PAGE).unwrap_or(1)) {
+        let identifiers = keys.iter().filter_map(|key| ObjectIdentifier::builder().key(key).build().ok()).collect();
+        let delete = Delete::builder().set_objects(Some(identifiers)).quiet(true).build();
+        let delete = delete.map_err(|error| invalid_request(&object, &error))?;
+        let response = aws
+            .call(Api::S3, "s3:DeleteObject", object.as_str())
+            .send(|| client.delete_objects().bucket(bucket).delete(delete.clone()).send())
+            .await?;
+        if let Some(error) = response.errors().first() {
+            return Err(Error::Api {
+                operation: "s3:DeleteObject",
+                object: format!("`{}` in bucket `{bucket}`", error.key().unwrap_or_default()),
+                code: error.code().unwrap_or_default().to_owned(),
+                message: error.message().unwrap_or_default().to_owned(),
+            });
+        }
+    }
+    Ok(())
+}
+
 /// Deletes all versions and delete markers.
 pub(crate) async fn delete_all(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
-    let client = &client(aws, region);
+    let client = &client(aws, region).await?;
     let object = format!("the objects of bucket `{bucket}`");
     for _ in 0..MAX_PAGES {
         // Read the first page each time, because its objects have been deleted.

@@ -1,6 +1,6 @@
 //! What a client remembers between calls.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -32,6 +32,8 @@ pub(crate) struct Caches {
     pub(crate) bucket_tags_lock: Mutex<()>,
     /// Locks by image name. Each is held while the image is uploaded.
     pub(crate) disk_image_locks: Mutex<HashMap<String, Arc<Mutex<()>>>>,
+    /// ARNs of load balancers and target groups that have the provider's tags. No other object ever gets the same ARN.
+    pub(crate) own_elb_objects: Mutex<HashSet<String>>,
     pub(crate) vpcs: SharedRead<Vec<Vpc>>,
     pub(crate) security_groups: SharedRead<Vec<SecurityGroup>>,
     pub(crate) subnets: SharedRead<Vec<Subnet>>,
@@ -46,8 +48,6 @@ pub(crate) struct Caches {
     pub(crate) auto_scaling_groups: SharedRead<Vec<aws_sdk_autoscaling::types::AutoScalingGroup>>,
     pub(crate) load_balancers: SharedRead<Vec<LoadBalancer>>,
     pub(crate) target_groups: SharedRead<Vec<TargetGroup>>,
-    /// ARNs of the account's OIDC providers.
-    pub(crate) oidc_providers: SharedRead<Vec<String>>,
     /// Names of the account's instance profiles that have a role.
     pub(crate) instance_profiles: SharedRead<Vec<String>>,
     pub(crate) on_demand_quota: SharedRead<Option<VcpuQuota>>,
@@ -77,10 +77,7 @@ impl Caches {
                 self.load_balancers.invalidate();
                 self.target_groups.invalidate();
             }
-            Api::Iam => {
-                self.oidc_providers.invalidate();
-                self.instance_profiles.invalidate();
-            }
+            Api::Iam => self.instance_profiles.invalidate(),
             Api::Ebs | Api::Route53 | Api::S3 | Api::ServiceQuotas | Api::Sts => {}
         }
     }

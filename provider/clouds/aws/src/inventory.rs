@@ -167,22 +167,6 @@ impl Aws {
             .await
     }
 
-    /// Lists the ARNs of the account's OIDC providers.
-    pub(crate) async fn oidc_providers(&self, max_age: Duration) -> Result<Arc<Vec<String>>> {
-        let aws = self.clone();
-        self.caches()
-            .oidc_providers
-            .get(max_age, || async move {
-                let client = &aws.clients().iam;
-                let response = aws
-                    .call(Api::Iam, "iam:ListOpenIDConnectProviders", "the OIDC providers")
-                    .send(|| client.list_open_id_connect_providers().send())
-                    .await?;
-                Ok(response.open_id_connect_provider_list.unwrap_or_default().into_iter().filter_map(|entry| entry.arn).collect())
-            })
-            .await
-    }
-
     /// Lists all target groups of the region. Managed ones are recognized by their names.
     pub(crate) async fn target_groups(&self, max_age: Duration) -> Result<Arc<Vec<TargetGroup>>> {
         let aws = self.clone();

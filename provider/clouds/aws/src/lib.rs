@@ -34,6 +34,7 @@ mod missing_credentials;
 mod naming;
 mod objects;
 mod region;
+mod s3_client;
 mod s3_endpoint;
 mod sdk;
 mod security_group;
@@ -195,6 +196,10 @@ impl TokenIssuerApi for Aws {
     async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
         Box::pin(token_issuer::apply(self, cluster, spec)).await
     }
+
+    async fn token_issuer_drift(&self, cluster: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
+        Box::pin(token_issuer::drift(self, cluster, keys)).await
+    }
 }
 
 #[async_trait]
@@ -261,8 +266,8 @@ impl DiskImageApi for Aws {
 
 #[async_trait]
 impl ObjectApi for Aws {
-    async fn bucket(&self, name: &str) -> Result<Box<dyn Bucket>> {
-        Ok(Box::new(objects::find(self, name).await?))
+    async fn bucket(&self, name: &str, owner: Option<&str>) -> Result<Box<dyn Bucket>> {
+        Ok(Box::new(objects::find(self, name, owner).await?))
     }
 }
 

@@ -4,13 +4,12 @@ use async_trait::async_trait;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::primitives::ByteStream;
-use aws_sdk_s3::types::{
-    ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart, Delete, MultipartUpload, ObjectIdentifier, ServerSideEncryption,
-};
+use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart, MultipartUpload, ServerSideEncryption};
 use bytes::Bytes;
 use clouds::{Bucket, Download, Error, Result, StoredObject, Upload};
 
-use super::bucket::{OTHER_REGION, PAGE, client, invalid_request};
+use super::bucket::OTHER_REGION;
+use super::bucket_content;
 use super::call::Api;
 use super::client::Aws;
 use super::failure::Failure;
@@ -34,12 +33,13 @@ pub(crate) struct S3Bucket {
     encryption_key: Option<String>,
 }
 
-/// Finds a bucket and its region.
-pub(crate) async fn find(aws: &Aws, name: &str) -> Result<S3Bucket> {
+/// Finds a bucket and its region. `owner` defaults to the account of the credentials.
+pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S3Bucket> {
+    let owner = owner.unwrap_or(&aws.identity().await?.account);
     let object = format!("bucket `{name}`");
     let mut region = aws.region().to_owned();
     loop {
-        let client = client(aws, &region);
+        let client = aws.clients().s3.get(&region, owner).await;
         let response = aws
             .call(Api::S3, "s3:GetEncryptionConfiguration", object.as_str())
             .send(|| client.get_bucket_encryption().bucket(name).send())
@@ -49,6 +49,15 @@ pub(crate) async fn find(aws: &Aws, name: &str) -> Result<S3Bucket> {
             Err(failure) if failure.is(&["ServerSideEncryptionConfigurationNotFoundError"]) => None,
             Err(failure) if failure.is(&["NoSuchBucket"]) => {
                 return Err(Error::NotFound { object, message: "S3 has no bucket with this name".to_owned() });
+            }
+            // S3 does not say which of the two it is.
+            Err(failure) if failure.is(&["AccessDenied"]) => {
+                let message = format!(
+                    "{}\n\nS3 also denies it if the bucket does not belong to account `{owner}`. Check the name of the bucket. To \
+                     use one of another account, set `expected_bucket_owner`.",
+                    failure.message
+                );
+                return Err(Error::Denied { operation: "s3:GetEncryptionConfiguration", object, message });
             }
             Err(failure) => {
                 let other = match &failure.bucket_region {
@@ -169,26 +178,7 @@ impl Bucket for S3Bucket {
     }
 
     async fn delete(&self, keys: &[String]) -> Result<()> {
-        let object = format!("objects in bucket `{}`", self.name);
-        for keys in keys.chunks(usize::try_from(PAGE).unwrap_or(1)) {
-            let identifiers = keys.iter().filter_map(|key| ObjectIdentifier::builder().key(key).build().ok()).collect();
-            let delete = Delete::builder().set_objects(Some(identifiers)).quiet(true).build();
-            let delete = delete.map_err(|error| invalid_request(&object, &error))?;
-            let response = self
-                .aws
-                .call(Api::S3, "s3:DeleteObject", object.as_str())
-                .send(|| self.client.delete_objects().bucket(&self.name).delete(delete.clone()).send())
-                .await?;
-            if let Some(error) = response.errors().first() {
-                return Err(Error::Api {
-                    operation: "s3:DeleteObject",
-                    object: self.describe(error.key().unwrap_or_default()),
-                    code: error.code().unwrap_or_default().to_owned(),
-                    message: error.message().unwrap_or_default().to_owned(),
-                });
-            }
-        }
-        Ok(())
+        bucket_content::delete(&self.aws, &self.client, &self.name, keys).await
     }
 
     async fn download(&self, key: &str) -> Result<Box<dyn Download>> {

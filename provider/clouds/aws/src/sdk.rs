@@ -18,6 +18,8 @@ use aws_smithy_runtime_api::client::http::{HttpConnectorSettings, SharedHttpClie
 use clouds::aws::AwsSettings;
 use clouds::{Error, Result};
 
+use super::s3_client::S3Clients;
+
 /// Timeout for a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for one attempt. [`super::call`] retries.
@@ -35,10 +37,9 @@ pub(crate) struct SdkClients {
     pub(crate) classic_elb: aws_sdk_elasticloadbalancing::Client,
     pub(crate) iam: aws_sdk_iam::Client,
     pub(crate) route53: aws_sdk_route53::Client,
-    pub(crate) s3: aws_sdk_s3::Client,
+    pub(crate) s3: S3Clients,
     pub(crate) service_quotas: aws_sdk_servicequotas::Client,
     pub(crate) sts: aws_sdk_sts::Client,
-    s3_config: aws_sdk_s3::Config,
 }
 
 /// Builds a client without the SDK's retries: [`super::call`] knows which calls can be repeated.
@@ -64,7 +65,6 @@ impl SdkClients {
         if let Some(endpoint) = settings.endpoint("s3") {
             s3 = s3.endpoint_url(endpoint);
         }
-        let s3_config = s3.build();
         Ok(Self {
             autoscaling: client!(aws_sdk_autoscaling, &config, settings.endpoint("autoscaling")),
             ebs: client!(aws_sdk_ebs, &config, settings.endpoint("ebs")),
@@ -73,18 +73,11 @@ impl SdkClients {
             classic_elb: client!(aws_sdk_elasticloadbalancing, &config, settings.endpoint("elbv2")),
             iam: client!(aws_sdk_iam, &config, settings.endpoint("iam")),
             route53: client!(aws_sdk_route53, &config, settings.endpoint("route53")),
-            s3: aws_sdk_s3::Client::from_conf(s3_config.clone()),
+            s3: S3Clients::new(s3.build()),
             service_quotas: client!(aws_sdk_servicequotas, &config, settings.endpoint("servicequotas")),
             sts: client!(aws_sdk_sts, &config, settings.endpoint("sts")),
-            s3_config,
             config,
         })
-    }
-
-    /// Returns an S3 client for another region.
-    pub(crate) fn s3_in(&self, region: &str) -> aws_sdk_s3::Client {
-        let config = self.s3_config.to_builder().region(aws_sdk_s3::config::Region::new(region.to_owned())).build();
-        aws_sdk_s3::Client::from_conf(config)
     }
 }
 

@@ -23,6 +23,8 @@ pub(crate) const SCHEMATIC: &str = "inferadb.com/schematic";
 pub(crate) const TALOS_VERSION: &str = "inferadb.com/talos-version";
 /// Architecture of an uploaded image.
 pub(crate) const ARCHITECTURE: &str = "inferadb.com/architecture";
+/// The user's KMS key. On root disks, for which EBS also reports a key if it is the default one.
+pub(crate) const DISK_KEY: &str = "inferadb.com/disk-key";
 /// URL of the cluster's token issuer. On the nodes' security group.
 pub(crate) const TOKEN_ISSUER: &str = "inferadb.com/token-issuer";
 /// Issuer that a cluster had before [`TOKEN_ISSUER`]. On the same security group, like the next two.

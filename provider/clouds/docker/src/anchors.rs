@@ -24,6 +24,7 @@ fn from_labels(kind: ResourceKind, id: &str, name: &str, labels: &Tags) -> Optio
         name: labels.get(tags::NAME)?.clone(),
         ownership_id: Some(OwnershipId(incarnation.clone())),
         finished: false,
+        network_id: None,
         cidr: None,
         tags: labels.clone(),
     };
@@ -53,6 +54,7 @@ fn with_current_tags((mut anchor, object): (AnchorResource, TaggedObject), volum
 
 fn from_network(network: &Network) -> Option<(AnchorResource, TaggedObject)> {
     let (mut anchor, object) = from_labels(ResourceKind::Region, &network.id, &network.name, &network.labels)?;
+    anchor.network_id = Some(network.id.clone());
     anchor.cidr = network.cidrs.first().copied();
     Some((anchor, object))
 }

@@ -211,7 +211,7 @@ impl TokenIssuerApi for Docker {}
 
 #[async_trait]
 impl ObjectApi for Docker {
-    async fn bucket(&self, name: &str) -> Result<Box<dyn Bucket>> {
+    async fn bucket(&self, name: &str, _owner: Option<&str>) -> Result<Box<dyn Bucket>> {
         let message = "backup stores on Docker have no encryption".to_owned();
         Err(Error::Unsupported { feature: format!("storing secrets in bucket `{name}`"), message })
     }

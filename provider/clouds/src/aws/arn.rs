@@ -98,6 +98,14 @@ pub fn validate_kms_key(text: &str) -> Validation {
     }
 }
 
+/// Validates the ID of an account.
+pub fn validate_account_id(text: &str) -> Validation {
+    if text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Ok(());
+    }
+    Err(format!("`{text}` is not the ID of an AWS account. Use 12 digits, such as `123456789012`."))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -121,6 +121,7 @@ pub(in crate::cluster) fn revision(
         model.worker_instance_profile.as_str().unwrap_or_default().to_owned(),
         node.disk_size.to_string(),
         node.disk_type.clone(),
+        model.disk_kms_key_arn.as_str().unwrap_or_default().to_owned(),
     ];
     let digest = Sha256::digest(parts.join("\n"));
     Ok(digest.iter().take(8).map(|byte| format!("{byte:02x}")).collect())

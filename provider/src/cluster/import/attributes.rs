@@ -83,6 +83,7 @@ pub(super) async fn read(
         previous_issuer_url: Value::Null,
         drain_timeout: Value::Null,
         autoscaling_role_arn: Value::Null,
+        disk_kms_key_arn: details.root_disks.get(&control_plane.machine.id).and_then(|disk| disk.encryption_key.clone()).into(),
         deletion_protection: Value::Null,
         tags: cx.provider_data.without_default_tags(&cluster.user_tags()),
         tags_all: tags::refresh(&Value::Null, &cluster.user_tags()),

@@ -45,6 +45,8 @@ pub(super) async fn add_pools(
         let zones = zones(region_context, first).await;
         pools.push(WorkerPool { zones, ..pool(region_context, first, groups, &config, &disk) });
         model.autoscaling_role_arn = first.role.clone().into();
+        // Unlike a node, the template has the latest setting.
+        model.disk_kms_key_arn = disk.encryption_key.into();
         samples.push(GroupSample { group: first.clone(), config });
     }
     pools.sort_by(|a, b| a.name.as_str().cmp(&b.name.as_str()));

@@ -15,6 +15,9 @@ pub(crate) struct EtcdSnapshots {
     /// key, because a snapshot is useless without them.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
+    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials.
+    #[attr(optional, validate = arn::validate_account_id)]
+    pub(crate) expected_bucket_owner: Value<String>,
     /// Folder in the bucket, such as `etcd`. Defaults to the top level.
     #[attr(optional, validate = prefix)]
     pub(crate) prefix: Value<String>,
@@ -33,6 +36,9 @@ pub(crate) struct RestoreFrom {
     /// Name of the bucket. It can be in another region.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
+    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials.
+    #[attr(optional, validate = arn::validate_account_id)]
+    pub(crate) expected_bucket_owner: Value<String>,
     /// Path of the snapshot in the bucket (its S3 object key).
     #[attr(required, validate = snapshot_key)]
     pub(crate) key: Value<String>,

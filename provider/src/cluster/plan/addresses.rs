@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{Cloud, ResourceKind};
+use clouds::Cloud;
 use tf_provider::{Diagnostic, PlanContext};
 
 use crate::cluster::desired::DesiredNode;
 use crate::cluster::groups::desired_groups;
 use crate::cluster::model::ClusterModel;
-use crate::cluster::region_context::region_anchor;
 use crate::ids::RegionId;
+use crate::ownership;
 use crate::provider_data::ProviderData;
 
 /// Only warns, because other changes of the same apply can free addresses, and the nodes of an unfinished cluster already have
@@ -54,9 +54,8 @@ async fn check_zones(
         // The same run creates the region.
         cx.provider_data.planned.free_addresses(region_id)
     } else {
-        let anchors = cloud.anchors(ResourceKind::Region).await?;
-        let Some(anchor) = region_anchor(&anchors, &region_id.scope()) else { return Ok(()) };
-        cloud.free_subnet_addresses(anchor).await?
+        let Some(anchor) = ownership::region(cloud, &region_id.scope()).await? else { return Ok(()) };
+        cloud.free_subnet_addresses(&anchor).await?
     };
     if free.is_empty() {
         return Ok(());

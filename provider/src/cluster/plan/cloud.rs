@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clouds::{AnchorResource, Machine, ResourceKind};
+use clouds::{AnchorResource, Machine};
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use super::config::check_overlap;
@@ -10,7 +10,6 @@ use super::machine_types::check_machine_types;
 use crate::cluster::create::check_kubernetes;
 use crate::cluster::desired::DesiredNode;
 use crate::cluster::model::ClusterModel;
-use crate::cluster::region_context::region_anchor;
 use crate::diagnostics;
 use crate::ids::{MemberId, RegionId};
 use crate::ownership::{self, AdoptionOutcome, Decision};
@@ -34,16 +33,16 @@ pub(super) async fn check_new_cluster(
     if let Some(planned) = planned {
         check_machine_types(cx, connection, region_id, None, plan, planned, errors).await?;
     }
+    let region = ownership::region(cloud, &region_id.scope()).await.map_err(failed)?;
     // If the same run creates or replaces the region, its planned network was checked before.
     if cx.provider_data.planned.network(region_id).is_none() {
-        let regions = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-        let network = region_anchor(&regions, &region_id.scope()).and_then(|anchor| anchor.cidr).map(|cidr| cidr.to_string());
+        let network = region.as_ref().and_then(|anchor| anchor.cidr).map(|cidr| cidr.to_string());
         if let Some(network) = &network {
             check_overlap(plan, Some(network), errors);
         }
     }
-    let Some(name) = plan.name.as_str() else { return Ok(()) };
-    let anchors = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
+    let (Some(name), Some(region)) = (plan.name.as_str(), region) else { return Ok(()) };
+    let anchors = ownership::clusters(cloud, &region).await.map_err(failed)?;
     let decision = ownership::decide(&anchors, &region_id.scope(), name);
     let outcome = match (&decision, planned) {
         (Decision::Adopt { anchor, .. }, Some(planned)) => adoption_outcome(connection, anchor, planned).await.map_err(failed)?,
@@ -96,11 +95,10 @@ pub(super) async fn check_ingress(
     let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? else { return Ok(()) };
     let cloud = connection.cloud.as_ref();
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot check which cluster has the region's ingress", &error);
-    let regions = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    let Some(anchor) = region_anchor(&regions, &region_id.scope()) else { return Ok(()) };
+    let Some(anchor) = ownership::region(cloud, &region_id.scope()).await.map_err(failed)? else { return Ok(()) };
     let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(()) };
-    let clusters = cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let others = clusters.iter().filter(|anchor| anchor.scope == region_id.scope() && anchor.name != name);
+    let clusters = ownership::clusters(cloud, &anchor).await.map_err(failed)?;
+    let others = clusters.iter().filter(|anchor| anchor.name != name);
     for other in others.filter(|anchor| !cx.provider_data.planned.disables_ingress(region_id, &anchor.name)) {
         let Some(cluster) = cloud.read_cluster(&other.id).await.map_err(failed)? else { continue };
         if cloud.import_details(&cluster, &region).await.map_err(failed)?.serves_ingress {

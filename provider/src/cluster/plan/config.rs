@@ -71,6 +71,12 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
 pub(super) fn check_capabilities(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
     capabilities::check(cloud, supported.root_disks, disk_attributes(config), diagnostics);
+    capabilities::check(
+        cloud,
+        supported.root_disks,
+        [(!config.disk_kms_key_arn.is_null(), path!("disk_kms_key_arn"))],
+        diagnostics,
+    );
     let firewall = [
         (!config.kubernetes_api_allowed_cidrs.is_null(), path!("kubernetes_api_allowed_cidrs")),
         (!config.talos_api_allowed_cidrs.is_null(), path!("talos_api_allowed_cidrs")),

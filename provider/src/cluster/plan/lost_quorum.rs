@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clouds::{Machine, MachineRole, ResourceKind, machine_name};
+use clouds::{Machine, MachineRole, machine_name};
 use talos::client::Clients;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, path};
@@ -105,8 +105,9 @@ pub(in crate::cluster) async fn lost_quorum(
     let Some(ownership_id) = prior.ownership_id.as_str().filter(|_| lacks_control_plane(prior)) else { return Ok(None) };
     let Some(connection) = provider.connection_if_known(&region_id.cloud_region).await? else { return Ok(None) };
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the control-plane nodes", &error);
-    let anchors = connection.cloud.anchors(ResourceKind::Cluster).await.map_err(failed)?;
-    let Some(anchor) = ownership::find_owned(&anchors, ownership_id) else { return Ok(None) };
+    let anchor =
+        ownership::owned_cluster(&*connection.cloud, ownership_id, prior.security_group_id.as_str()).await.map_err(failed)?;
+    let Some(anchor) = anchor else { return Ok(None) };
     let machines = connection.cloud.machines(&anchor.id).await.map_err(failed)?;
     Ok(lost_control_plane(prior, secrets, &machines).await.map(|existing| LostQuorum::new(prior, existing)))
 }

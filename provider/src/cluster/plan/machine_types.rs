@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clouds::{Image, MachineType, ResourceKind};
+use clouds::{Image, MachineType};
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, path};
 
 use super::groups::with_groups;
 use super::replacements::kept_node;
 use crate::cluster::desired::DesiredNode;
 use crate::cluster::model::ClusterModel;
-use crate::cluster::region_context::region_anchor;
 use crate::diagnostics;
 use crate::ids::RegionId;
+use crate::ownership;
 use crate::provider_data::{Connection, ProviderData};
 
 /// Checks that the machine types of new nodes exist in all zones that the nodes need, and that they can boot the image. `prior`
@@ -89,8 +89,8 @@ pub(super) async fn region_zones(
         return Ok(Some(zones));
     }
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot read the region's zones", &error);
-    let anchors = connection.cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    let Some(anchor) = region_anchor(&anchors, &region_id.scope()).filter(|anchor| anchor.finished) else { return Ok(None) };
+    let anchor = ownership::region(&*connection.cloud, &region_id.scope()).await.map_err(failed)?;
+    let Some(anchor) = anchor.filter(|anchor| anchor.finished) else { return Ok(None) };
     let region = connection.cloud.read_region(&anchor.id).await.map_err(failed)?;
     Ok(region.map(|region| region.subnets.into_iter().map(|subnet| subnet.zone).collect()))
 }

@@ -1,13 +1,13 @@
 //! Whether the API load balancer has a public address.
 
-use clouds::{ResourceKind, Topology};
+use clouds::Topology;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use crate::cluster::create::no_public_subnets;
 use crate::cluster::model::ClusterModel;
-use crate::cluster::region_context::region_anchor;
 use crate::diagnostics;
 use crate::ids::RegionId;
+use crate::ownership;
 use crate::provider_data::ProviderData;
 
 /// Sets `public_endpoint` of a new cluster to its default, or checks the configured value. Returns whether the region is private.
@@ -64,8 +64,7 @@ async fn topology(cx: &PlanContext<ProviderData>, region_id: &RegionId) -> Resul
     }
     let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? else { return Ok(None) };
     let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{region_id}`"), &error);
-    let regions = connection.cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    let Some(anchor) = region_anchor(&regions, &region_id.scope()) else { return Ok(None) };
+    let Some(anchor) = ownership::region(&*connection.cloud, &region_id.scope()).await.map_err(failed)? else { return Ok(None) };
     let region = connection.cloud.read_region(&anchor.id).await.map_err(failed)?;
     Ok(region.map(|region| (region.topology, !region.balancer_subnets(true).is_empty())))
 }

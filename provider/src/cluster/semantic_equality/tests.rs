@@ -96,6 +96,7 @@ fn configured() -> ClusterModel {
         credentials_in_state: true.into(),
         drain_timeout: Value::Null,
         autoscaling_role_arn: Value::Null,
+        disk_kms_key_arn: Value::Null,
         deletion_protection: false.into(),
         tags: Value::Null,
         tags_all: Value::Null,

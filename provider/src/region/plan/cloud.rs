@@ -27,7 +27,10 @@ pub(super) async fn check_unused(
     let id = region_id(prior)?;
     let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await? else { return Ok(()) };
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the resources in the region", &error);
-    let members = members(&*connection.cloud, &id).await.map_err(failed)?;
+    let ownership_id = prior.ownership_id.as_str().unwrap_or_default();
+    let anchor = ownership::owned_region(&*connection.cloud, &id.scope(), ownership_id, prior.network_id.as_str()).await;
+    let Some(anchor) = anchor.map_err(failed)? else { return Ok(()) };
+    let members = members(&*connection.cloud, &anchor).await.map_err(failed)?;
     let Some(existing) = list_finished(&members) else { return Ok(()) };
     Err(Diagnostic::error(format!("Region `{}` is in use and cannot be replaced", id.name))
         .detail(format!(
@@ -248,6 +251,7 @@ mod tests {
             name: "nyc1".into(),
             ownership_id: Some(OwnershipId("c".into())),
             finished: true,
+            network_id: None,
             cidr: None,
             tags: BTreeMap::new(),
         }

@@ -37,6 +37,12 @@ const ATTEMPTS: u32 = 3;
 
 type Cause = Box<dyn StdError + Send + Sync>;
 
+/// A redirect away from TLS, which is all that protects the images that nodes boot from. Has the host, because the rest of a
+/// URL can be a credential.
+#[derive(Debug, thiserror::Error)]
+#[error("it redirects to `{0}` without HTTPS, so others could change the response. Make it redirect to an `https://` URL")]
+struct InsecureRedirect(String);
+
 /// Returns the body of a response.
 pub(super) async fn get(host: &str, path: &str, limit: Duration) -> Result<Bytes, Error> {
     collect(host, send(host, Method::GET, path, String::new(), limit).await?).await
@@ -86,6 +92,9 @@ async fn send(host: &str, method: Method, path: &str, body: String, limit: Durat
         let error = match timeout(limit, follow(host, &method, path, &body)).await {
             Ok(Ok(response)) if response.status().is_success() => return Ok(response),
             Ok(Ok(response)) => refusal(host, response).await,
+            Ok(Err(error)) if error.is::<InsecureRedirect>() => {
+                Error::Malformed { host: host.to_owned(), message: error.to_string() }
+            }
             Ok(Err(error)) => Error::Unreachable { host: host.to_owned(), message: causes(&*error) },
             Err(_) => {
                 let message = format!("timeout after {} seconds", limit.as_secs());
@@ -136,14 +145,25 @@ async fn follow(host: &str, method: &Method, path: &str, body: &str) -> Result<R
             return Ok(response);
         }
         let location = response.headers().get(header::LOCATION).ok_or("the redirect has no location")?.to_str()?;
-        uri = if location.starts_with('/') {
-            format!("{}://{}{location}", uri.scheme_str().unwrap_or(scheme), uri.authority().map_or(host, |it| it.as_str()))
-                .parse()?
-        } else {
-            location.parse()?
-        };
+        uri = redirect_target(&uri, location)?;
     }
     Err("there are too many redirects".into())
+}
+
+/// Returns where a redirect leads. HTTP is allowed only from one host on this computer to another.
+fn redirect_target(from: &Uri, location: &str) -> Result<Uri, Cause> {
+    let host = |uri: &Uri| uri.host().unwrap_or_default().to_owned();
+    let scheme = from.scheme_str().unwrap_or_default();
+    let target: Uri = match from.authority() {
+        _ if location.starts_with("//") => format!("{scheme}:{location}").parse()?,
+        Some(authority) if location.starts_with('/') => format!("{scheme}://{authority}{location}").parse()?,
+        _ => location.parse()?,
+    };
+    match target.scheme_str() {
+        Some("https") => Ok(target),
+        Some("http") if scheme == "http" && is_loopback(&host(&target)) => Ok(target),
+        _ => Err(InsecureRedirect(host(&target)).into()),
+    }
 }
 
 /// Returns whether a host is on this computer, where registries use HTTP.
@@ -195,6 +215,29 @@ fn causes(error: &(dyn StdError + 'static)) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn redirects_never_leave_tls() {
+        let target = |from: &str, location| redirect_target(&from.parse().unwrap(), location).map(|uri| uri.to_string());
+        for (from, location, expected) in [
+            ("https://factory.test/a", "/b", "https://factory.test/b"),
+            ("https://factory.test/a", "//storage.test/b", "https://storage.test/b"),
+            ("http://127.0.0.1:1/a", "http://localhost:2/b", "http://localhost:2/b"),
+            ("http://127.0.0.1:1/a", "https://storage.test/b", "https://storage.test/b"),
+        ] {
+            assert_eq!(target(from, location).unwrap(), expected);
+        }
+        for (from, location) in [
+            ("https://factory.test/a", "http://factory.test/a"),
+            ("https://factory.test/a", "HTTP://storage.test/b"),
+            ("https://factory.test/a", "http://127.0.0.1:1/b"),
+            ("http://127.0.0.1:1/a", "http://storage.test/b"),
+            ("http://127.0.0.1:1/a", "//storage.test/b"),
+            ("http://127.0.0.1:1/a", "http://localhost:1@storage.test/b"),
+        ] {
+            assert!(target(from, location).unwrap_err().is::<InsecureRedirect>(), "{from} to {location}");
+        }
+    }
 
     #[test]
     fn only_hosts_on_this_computer_use_http() {

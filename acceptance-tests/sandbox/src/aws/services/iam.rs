@@ -49,6 +49,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "UntagOpenIDConnectProvider",
     "UntagRole",
     "UpdateAssumeRolePolicy",
+    "UpdateOpenIDConnectProviderThumbprint",
 ];
 
 pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {

@@ -1,5 +1,6 @@
 //! S3: validation of buckets, regions, and the requirements of deletion and replication.
 
+pub(crate) mod owners;
 mod policy;
 pub(crate) mod public;
 pub(crate) mod tags;
@@ -35,6 +36,7 @@ pub(crate) const REVIEWED: &[&str] = &[
     "GetBucketEncryption",
     "GetBucketLifecycleConfiguration",
     "GetBucketLocation",
+    "GetBucketOwnershipControls",
     "GetBucketPolicy",
     "GetBucketReplication",
     "GetBucketTagging",
@@ -47,8 +49,10 @@ pub(crate) const REVIEWED: &[&str] = &[
     "ListObjectVersions",
     "ListObjectsV2",
     "ListTagsForResource",
+    "PutBucketAcl",
     "PutBucketEncryption",
     "PutBucketLifecycleConfiguration",
+    "PutBucketOwnershipControls",
     "PutBucketPolicy",
     "PutBucketReplication",
     "PutBucketTagging",
@@ -72,6 +76,8 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
     {
         return Ok(elsewhere);
     }
+    let account = &owners::account(cloud, request, account)?;
+    owners::check_acls(cloud, request, account).await?;
     check_policy(cloud, request, account).await?;
     uploads::check(cloud, request)?;
     match request.action.as_str() {

@@ -93,12 +93,12 @@ async fn read_rules(aws: &Aws, client: &aws_sdk_s3::Client, bucket: &str) -> Res
 
 /// Returns the lifecycle settings of a bucket.
 pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Lifecycle> {
-    Ok(from_rules(&read_rules(aws, &client(aws, region), bucket).await?))
+    Ok(from_rules(&read_rules(aws, &client(aws, region).await?, bucket).await?))
 }
 
 /// Updates the managed rules, keeps all others, and waits until reads show it.
 pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str, desired: Lifecycle) -> Result<()> {
-    let client = client(aws, region);
+    let client = client(aws, region).await?;
     let existing = read_rules(aws, &client, bucket).await?;
     if from_rules(&existing) == desired {
         return Ok(());

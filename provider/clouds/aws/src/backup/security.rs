@@ -41,7 +41,7 @@ macro_rules! read_optional {
 
 /// Returns the security settings of a bucket.
 pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<SecuritySettings> {
-    let client = &client(aws, region);
+    let client = &client(aws, region).await?;
     let versioning = async {
         let response =
             read_optional!(aws, "s3:GetBucketVersioning", bucket, || client.get_bucket_versioning().bucket(bucket).send(), &[]);
@@ -100,7 +100,7 @@ pub(crate) async fn read(aws: &Aws, region: &str, bucket: &str) -> Result<Securi
 
 /// Returns the bucket policy.
 async fn policy(aws: &Aws, region: &str, bucket: &str) -> Result<Option<Policy>> {
-    let client = &client(aws, region);
+    let client = &client(aws, region).await?;
     let response = read_optional!(
         aws,
         "s3:GetBucketPolicy",
@@ -157,7 +157,7 @@ fn add_tls_only(policy: Option<Policy>, partition: &str, bucket: &str) -> Policy
 /// S3 returns `OperationAborted` for conflicting changes, which is retried.
 pub(crate) async fn ensure(aws: &Aws, region: &str, bucket: &str) -> Result<()> {
     let actual = read(aws, region, bucket).await?;
-    let client = &client(aws, region);
+    let client = &client(aws, region).await?;
     let partition = aws.identity().await?.partition.clone();
     let object = format!("bucket `{bucket}`");
     let object = object.as_str();

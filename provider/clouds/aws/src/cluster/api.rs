@@ -16,12 +16,7 @@ pub(crate) const PORTS: [Port; 2] = [
 ];
 
 pub(crate) fn balancer_name(anchor: &AnchorResource) -> String {
-    balancer_name_of(&anchor.name, &anchor.id)
-}
-
-/// Returns the name of the load balancer of the cluster with this name and anchor.
-pub(crate) fn balancer_name_of(cluster: &str, anchor_id: &str) -> String {
-    naming::load_balancer(cluster, "api", anchor_id)
+    naming::load_balancer(&anchor.name, "api", &anchor.id)
 }
 
 pub(crate) fn target_group_names(anchor: &AnchorResource) -> Vec<String> {

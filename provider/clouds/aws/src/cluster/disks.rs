@@ -22,7 +22,7 @@ pub(crate) async fn change(aws: &Aws, machine_id: &str, disk: &RootDisk) -> Resu
     let id = root_volume_id(instance).ok_or_else(missing)?;
     let current = volume(aws, id, &object).await?.as_ref().and_then(root_disk).ok_or_else(missing)?;
     let size_gib = disk.size_gib.max(current.size_gib);
-    let changed = RootDisk { size_gib, volume_type: disk.volume_type.clone() };
+    let changed = RootDisk { size_gib, volume_type: disk.volume_type.clone(), ..current.clone() };
     if current == changed {
         wait_usable(aws, id, &object).await?;
         return Ok(false);

@@ -68,7 +68,7 @@ pub(crate) async fn sync_api_rules(
 /// Allows these addresses of a region's NAT gateways to reach the public API load balancers of its clusters.
 pub(crate) async fn allow_nat_gateways(aws: &Aws, region: &AnchorResource, addresses: &[Ipv4Addr]) -> Result<()> {
     for cluster in anchors::clusters(aws, FRESH).await?.iter().filter(|cluster| cluster.scope == region.scope) {
-        let balancer = load_balancer::by_name(aws, &balancer_name(cluster), FRESH).await?;
+        let balancer = load_balancer::by_name(aws, anchors::vpc_id(region), &balancer_name(cluster), FRESH).await?;
         let name = naming::api_security_group(&cluster.scope, &cluster.name);
         let api = security_group::by_name(aws, anchors::vpc_id(region), &name, FRESH).await?;
         let (Some(_), Some(api)) = (balancer.filter(load_balancer::is_public), api) else { continue };

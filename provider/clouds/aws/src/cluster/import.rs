@@ -59,5 +59,6 @@ pub(super) fn root_disk(volume: &Volume) -> Option<RootDisk> {
     Some(RootDisk {
         size_gib: volume.size().and_then(|gib| u32::try_from(gib).ok())?,
         volume_type: volume.volume_type()?.as_str().to_owned(),
+        encryption_key: tags::from_ec2(volume.tags()).remove(tags::DISK_KEY),
     })
 }

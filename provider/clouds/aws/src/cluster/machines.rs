@@ -28,7 +28,7 @@ pub(crate) async fn list(aws: &Aws, anchor_id: &str, max_age: Duration) -> Resul
     };
     let mut machines = of_cluster(aws, anchor_id, &anchor.scope, &anchor.name, max_age).await?.machines;
     machines.retain(|machine| machine.status != MachineStatus::Terminated);
-    proxy::set_addresses(aws, &anchor.scope, &anchor.name, anchor_id, &mut machines).await?;
+    proxy::set_addresses(aws, anchor_id, &mut machines).await?;
     Ok(machines)
 }
 
@@ -47,8 +47,7 @@ pub(crate) async fn create(aws: &Aws, cluster: &ClusterRef, spec: &MachineSpec) 
         None => run(aws, cluster, spec, &object).await?,
     };
     let mut machine = wait_running(aws, &id, spec.public_address, &object).await?;
-    let ClusterRef { scope, name, anchor_id } = cluster;
-    proxy::set_addresses(aws, scope, name, anchor_id, std::slice::from_mut(&mut machine)).await?;
+    proxy::set_addresses(aws, &cluster.anchor_id, std::slice::from_mut(&mut machine)).await?;
     Ok(machine)
 }
 
@@ -98,6 +97,12 @@ fn terminated_error(instance: &Instance, object: &str) -> Error {
         Error::Capacity { operation: RUN, object, message: format!("{code}: {message}") }
     } else if quotas.iter().any(|quota| code.contains(quota)) {
         Error::Quota { operation: RUN, object, message: format!("{code}: {message}") }
+    } else if ["InvalidKMSKey", "Client.InternalError"].iter().any(|text| code.contains(text)) {
+        let message = format!(
+            "EC2 terminated the instance: {message}\n\nCheck that the KMS key of the disk is enabled, and that these credentials can \
+             use it. It is `disk_kms_key_arn`, or the account's default key for EBS."
+        );
+        Error::Failed { operation: RUN, object, message }
     } else {
         Error::Failed { operation: RUN, object, message: format!("EC2 terminated the instance: {message}") }
     }

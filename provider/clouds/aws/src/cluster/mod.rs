@@ -80,6 +80,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
     let node_groups = node_groups.into_iter().filter_map(|group| group.group_id);
     let balancer_spec = LoadBalancerSpec {
         name: name.clone(),
+        vpc,
         public: spec.public_api,
         security_groups: [api_security_group_id].into_iter().chain(node_groups).collect(),
         subnets: spec.region.balancer_subnets(spec.public_api),
@@ -94,7 +95,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
         });
     })
     .await?;
-    tokio::try_join!(load_balancer::wait_active(aws, &name), Box::pin(integration::apply(aws, spec, &anchor, &tags)))?;
+    tokio::try_join!(load_balancer::wait_active(aws, vpc, &name), Box::pin(integration::apply(aws, spec, &anchor, &tags)))?;
     update_tags(aws, spec, &anchor).await?;
     let Some(anchor) = anchors::owned(aws, ResourceKind::Cluster, &anchor.id, cx.ownership_id).await? else {
         return Err(Error::NotFound {
@@ -153,9 +154,17 @@ async fn update_tags(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource) -> 
     ids.extend(groups::instance_ids(aws, anchor).await?);
     ids.extend(disk_images::objects(aws, &spec.scope, &spec.name).await?);
     let mut arns = Vec::new();
-    arns.extend(load_balancer::by_name(aws, &balancer_name(anchor), FRESH).await?.and_then(|b| b.load_balancer_arn));
+    arns.extend(
+        load_balancer::by_name(aws, anchors::vpc_id(anchor), &balancer_name(anchor), FRESH)
+            .await?
+            .and_then(|b| b.load_balancer_arn),
+    );
     for name in target_group_names(anchor) {
-        arns.extend(load_balancer::target_group_by_name(aws, &name, FRESH).await?.and_then(|g| g.target_group_arn));
+        arns.extend(
+            load_balancer::target_group_by_name(aws, anchors::vpc_id(anchor), &name, FRESH)
+                .await?
+                .and_then(|g| g.target_group_arn),
+        );
     }
     if !ids.is_empty() {
         tags::delete_ec2_tags(aws, &ids, &removed).await?;
@@ -211,7 +220,7 @@ async fn delete_parts(aws: &Aws, anchor: &AnchorResource, volumes: VolumePolicy)
         tokio::try_join!(machines::terminate(aws, &existing), groups::delete_all(aws, anchor))?;
         disk_images::delete_except(aws, &anchor.scope, &anchor.name, &BTreeSet::new()).await
     };
-    let load_balancer = load_balancer::delete_all(aws, &name, &target_group_names);
+    let load_balancer = load_balancer::delete_all(aws, anchors::vpc_id(anchor), &name, &target_group_names);
     let ((), is_balancer_gone, ()) = tokio::try_join!(machines, load_balancer, token_issuer::delete(aws, anchor))?;
     if !is_balancer_gone || !Box::pin(integration::delete(aws, anchor, volumes)).await? {
         return Ok(false);

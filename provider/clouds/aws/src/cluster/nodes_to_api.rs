@@ -82,7 +82,7 @@ pub(crate) async fn sync(
         }
     }
     let ids: Vec<String> = [api].into_iter().chain(&groups).filter_map(|group| group.group_id().map(str::to_owned)).collect();
-    match load_balancer::by_name(aws, &balancer_name(anchor), FRESH).await? {
+    match load_balancer::by_name(aws, vpc, &balancer_name(anchor), FRESH).await? {
         Some(balancer) => load_balancer::set_security_groups(aws, &balancer, &ids).await,
         // A new load balancer gets all groups on creation.
         None => Ok(()),

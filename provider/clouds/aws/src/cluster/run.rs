@@ -124,6 +124,7 @@ impl<'a> Request<'a> {
             .volume_size(i32::try_from(spec.root_disk.size_gib).unwrap_or(i32::MAX))
             .volume_type(VolumeType::from(spec.root_disk.volume_type.as_str()))
             .encrypted(true)
+            .set_kms_key_id(spec.root_disk.encryption_key.clone())
             .delete_on_termination(true)
             .build();
         let metadata = InstanceMetadataOptionsRequest::builder()
@@ -142,9 +143,11 @@ impl<'a> Request<'a> {
             .build();
         let mut instance_tags: Tags = self.cluster_tag.iter().map(|key| (key.clone(), tags::OWNED.to_owned())).collect();
         instance_tags.extend(tags.clone());
+        let mut disk_tags = tags.clone();
+        disk_tags.extend(spec.root_disk.encryption_key.clone().map(|key| (tags::DISK_KEY.to_owned(), key)));
         let specifications = vec![
             tags::ec2_specification(ResourceType::Instance, &instance_tags),
-            tags::ec2_specification(ResourceType::Volume, tags),
+            tags::ec2_specification(ResourceType::Volume, &disk_tags),
             tags::ec2_specification(ResourceType::NetworkInterface, tags),
         ];
         let profile = spec.instance_profile.as_ref().map(|name| IamInstanceProfileSpecification::builder().name(name).build());

@@ -16,12 +16,9 @@ use crate::{anchors, integration, load_balancer, naming, tags, token_issuer};
 /// Looks up an anchor by its ID, and returns the state of its cluster.
 pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Option<ClusterState>> {
     let Some(anchor) = anchors::find(aws, ResourceKind::Cluster, id, max_age).await? else { return Ok(None) };
-    let (mut state, issuer_drift, integration_drift) = tokio::try_join!(
-        describe(aws, &anchor, max_age),
-        token_issuer::drift(aws, &anchor, max_age),
-        integration::drift(aws, &anchor, max_age)
-    )?;
-    state.drift.extend(issuer_drift.into_iter().chain(integration_drift));
+    let (mut state, integration_drift) =
+        tokio::try_join!(describe(aws, &anchor, max_age), integration::drift(aws, &anchor, max_age))?;
+    state.drift.extend(integration_drift);
     state.drift.extend(super::groups::drift(aws, &anchor, max_age).await?);
     Ok(Some(state))
 }
@@ -29,20 +26,17 @@ pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Optio
 /// Returns the state of a cluster whose anchor is known.
 pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> Result<ClusterState> {
     let name = balancer_name(anchor);
-    let (groups, balancer, target_groups, instances) = tokio::try_join!(
+    let target_group_names = target_group_names(anchor);
+    let (groups, balancer, existing, instances) = tokio::try_join!(
         aws.security_groups(max_age),
-        load_balancer::by_name(aws, &name, max_age),
-        aws.target_groups(max_age),
+        load_balancer::by_name(aws, anchors::vpc_id(anchor), &name, max_age),
+        load_balancer::target_groups_by_name(aws, anchors::vpc_id(anchor), &target_group_names, max_age),
         instances::of_cluster(aws, &anchor.id, &anchor.scope, &anchor.name, max_age),
     )?;
     let nodes = groups.iter().find(|group| group.group_id() == Some(anchor.id.as_str()));
     let vpc = nodes.and_then(|group| group.vpc_id());
     let api_name = naming::api_security_group(&anchor.scope, &anchor.name);
     let api = groups.iter().find(|group| group.vpc_id() == vpc && group.group_name() == Some(api_name.as_str()));
-    let existing: Vec<_> = target_group_names(anchor)
-        .into_iter()
-        .filter_map(|name| target_groups.iter().find(|group| group.target_group_name() == Some(name.as_str())))
-        .collect();
     let api_id = api.and_then(|group| group.group_id()).unwrap_or_default();
 
     let mut drift = Vec::new();

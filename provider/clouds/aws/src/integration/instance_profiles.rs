@@ -21,12 +21,14 @@ const PAGE: i32 = 1000;
 /// Returns what nodes may do. All can pull images from ECR. Control-plane nodes can also make the calls in `pkg/providers/v1` of
 /// kubernetes/cloud-provider-aws (v1.36.1 and its branch for v1.37), except those for routes and Fargate, and those that Elastic
 /// Load Balancing makes for them. They can change only objects with the cluster's tag.
-fn policy(role: MachineRole, partition: &str, cluster_tag: &str) -> String {
+///
+/// No node can write the tags by which the provider recognizes its objects, even if somebody adds a policy to its role.
+fn policy(role: MachineRole, partition: &str, vpc: &str, cluster_tag: &str) -> String {
     let policy = match role {
         MachineRole::ControlPlane => include_str!("control-plane-policy.json"),
         MachineRole::Worker => include_str!("worker-policy.json"),
     };
-    policy.replace("${PARTITION}", partition).replace("${CLUSTER_TAG}", cluster_tag)
+    policy.replace("${PARTITION}", partition).replace("${NETWORK}", vpc).replace("${CLUSTER_TAG}", cluster_tag)
 }
 
 fn describe(name: &str) -> String {
@@ -37,6 +39,7 @@ fn describe(name: &str) -> String {
 pub(super) async fn ensure(
     aws: &Aws,
     state: &IntegrationState,
+    vpc: &str,
     role: MachineRole,
     permissions_boundary: Option<&str>,
     all: &Tags,
@@ -52,7 +55,7 @@ pub(super) async fn ensure(
             let spec = RoleSpec { name, service: "ec2.amazonaws.com", description, permissions_boundary, tags: all };
             iam_role::ensure(aws, &spec).await?;
         }
-        iam_role::put_policy(aws, name, POLICY, &policy(role, &aws.identity().await?.partition, &state.cluster_tag)).await
+        iam_role::put_policy(aws, name, POLICY, &policy(role, &aws.identity().await?.partition, vpc, &state.cluster_tag)).await
     };
     let ((), has_role) = tokio::try_join!(ensure_role, ensure_profile(aws, name, all, user))?;
     if has_role {
@@ -140,7 +143,7 @@ pub(super) async fn usable(aws: &Aws, max_age: Duration) -> Result<Arc<Vec<Strin
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value;
+    use serde_json::{Value, json};
 
     use super::*;
 
@@ -148,16 +151,47 @@ mod tests {
     #[test]
     fn nodes_can_neither_read_user_data_nor_change_objects_of_others() {
         for role in [MachineRole::ControlPlane, MachineRole::Worker] {
-            let text = policy(role, "aws", "kubernetes.io/cluster/demo");
+            let text = policy(role, "aws", "vpc-1", "kubernetes.io/cluster/demo");
             assert!(!text.contains("${"), "{text}");
             let policy: Value = serde_json::from_str(&text).unwrap();
-            for statement in policy["Statement"].as_array().unwrap() {
+            for statement in policy["Statement"].as_array().unwrap().iter().filter(|statement| statement["Effect"] == "Allow") {
                 let is_limited = statement["Condition"].is_object() || statement["Resource"] != "*";
                 for action in statement["Action"].as_array().unwrap().iter().filter_map(Value::as_str) {
                     let name = action.split_once(':').unwrap().1;
                     assert!(!["*", "InstanceAttribute", "LaunchTemplate"].iter().any(|part| name.contains(part)), "{action}");
                     assert!(is_limited || ["Describe", "Get", "Batch"].iter().any(|verb| name.starts_with(verb)), "{action}");
                 }
+            }
+        }
+    }
+
+    fn statements(role: MachineRole) -> Vec<Value> {
+        let policy: Value = serde_json::from_str(&policy(role, "aws", "vpc-1", "kubernetes.io/cluster/demo")).unwrap();
+        policy["Statement"].as_array().unwrap().clone()
+    }
+
+    #[test]
+    fn nodes_cannot_write_the_tags_of_the_provider() {
+        let condition = json!({ "ForAnyValue:StringLike": { "aws:TagKeys": format!("{}*", tags::PREFIX) } });
+        for role in [MachineRole::ControlPlane, MachineRole::Worker] {
+            let denies = |it: &Value| {
+                it["Effect"] == "Deny" && it["Action"][0] == "*" && it["Resource"] == "*" && it["Condition"] == condition
+            };
+            assert!(statements(role).iter().any(denies), "{role:?}");
+        }
+    }
+
+    /// A condition on the tags of the request says nothing about the object in which the new one is created.
+    #[test]
+    fn nodes_add_nothing_to_networks_and_load_balancers_of_others() {
+        for statement in statements(MachineRole::ControlPlane) {
+            let allows = |action: &str| statement["Action"].as_array().unwrap().iter().any(|allowed| allowed == action);
+            if allows("elasticloadbalancing:CreateListener") {
+                assert_eq!(statement["Condition"]["StringEquals"]["aws:ResourceTag/kubernetes.io/cluster/demo"], "owned");
+            }
+            if allows("ec2:CreateSecurityGroup") {
+                let resources = statement["Resource"].to_string();
+                assert!(!resources.contains("\"*\"") && !resources.contains("vpc/*"), "{resources}");
             }
         }
     }

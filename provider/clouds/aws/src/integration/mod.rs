@@ -84,8 +84,9 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource
 
     let instances = aws.instances(FRESH).await?;
     let managed = PROFILE_TAGS.into_iter().filter(|(role, _)| desired.profile(*role).is_managed);
-    let profiles =
-        managed.map(|(role, _)| instance_profiles::ensure(aws, desired, role, permissions_boundary.as_deref(), all, &spec.tags));
+    let profiles = managed.map(|(role, _)| {
+        instance_profiles::ensure(aws, desired, anchors::vpc_id(anchor), role, permissions_boundary.as_deref(), all, &spec.tags)
+    });
     tokio::try_join!(try_join_all(profiles), discovery::tag(aws, &instances, anchor, &spec.region, &desired.cluster_tag))?;
     associations::update(aws, &instances, anchor, Some(desired)).await?;
 

@@ -1,6 +1,7 @@
 //! Network load balancers with their listeners, target groups and targets.
 
 mod listeners;
+mod ownership;
 mod target_groups;
 mod targets;
 
@@ -14,8 +15,10 @@ use clouds::{Error, Result, Subnet};
 use futures_util::future::try_join_all;
 
 use self::listeners::ensure_listener;
+use self::ownership::Named;
 pub(crate) use self::target_groups::{
     Port, delete_target_group, ensure_target_group, sends_proxy_protocol, target_group_by_name, target_group_name,
+    target_groups_by_name,
 };
 pub(crate) use self::targets::{healthy, set_targets};
 use super::call::{Api, CONSISTENCY_TIMEOUT, Poll};
@@ -31,6 +34,7 @@ const CREATE_LOAD_BALANCER: &str = "elasticloadbalancing:CreateLoadBalancer";
 /// Desired state of a load balancer.
 pub(crate) struct LoadBalancerSpec<'a> {
     pub(crate) name: String,
+    pub(crate) vpc: &'a str,
     /// Whether it has a public address. This cannot change, so another load balancer replaces it.
     pub(crate) public: bool,
     pub(crate) security_groups: Vec<String>,
@@ -38,13 +42,21 @@ pub(crate) struct LoadBalancerSpec<'a> {
     pub(crate) tags: &'a Tags,
 }
 
-pub(crate) async fn by_name(aws: &Aws, name: &str, max_age: Duration) -> Result<Option<LoadBalancer>> {
-    Ok(aws.load_balancers(max_age).await?.iter().find(|balancer| balancer.load_balancer_name() == Some(name)).cloned())
+/// Returns the provider's load balancer with this name in the VPC.
+pub(crate) async fn by_name(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Option<LoadBalancer>> {
+    Ok(named(aws, vpc, name, max_age).await?.own())
+}
+
+async fn named(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Named<LoadBalancer>> {
+    match aws.load_balancers(max_age).await?.iter().find(|balancer| balancer.load_balancer_name() == Some(name)) {
+        Some(balancer) => Named::check(aws, balancer.clone(), arn_of(balancer), balancer.vpc_id() == Some(vpc)).await,
+        None => Ok(Named::Nothing),
+    }
 }
 
 /// Creates or updates the load balancer. `CreateLoadBalancer` returns the existing one if name and settings match.
 pub(crate) async fn ensure(aws: &Aws, spec: &LoadBalancerSpec<'_>) -> Result<LoadBalancer> {
-    let mut existing = by_name(aws, &spec.name, FRESH).await?;
+    let mut existing = named(aws, spec.vpc, &spec.name, FRESH).await?.own_or_free()?;
     let is_unusable = |balancer: &LoadBalancer| {
         balancer.state().and_then(|state| state.code()) == Some(&LoadBalancerStateEnum::Failed)
             || is_public(balancer) != spec.public
@@ -52,7 +64,7 @@ pub(crate) async fn ensure(aws: &Aws, spec: &LoadBalancerSpec<'_>) -> Result<Loa
     if let Some(unusable) = existing.as_ref().filter(|existing| is_unusable(existing)) {
         delete(aws, arn_of(unusable)).await?;
         let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
-        while by_name(aws, &spec.name, FRESH).await?.is_some() {
+        while by_name(aws, spec.vpc, &spec.name, FRESH).await?.is_some() {
             poll.pause_or_timeout(&format!("load balancer `{}`", spec.name), "deleted").await?;
         }
         existing = None;
@@ -110,7 +122,7 @@ async fn create(aws: &Aws, spec: &LoadBalancerSpec<'_>) -> Result<LoadBalancer> 
         Err(failure) if failure.is(&["DuplicateLoadBalancerName"]) => {
             let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
             loop {
-                if let Some(existing) = by_name(aws, &spec.name, FRESH).await? {
+                if let Some(existing) = named(aws, spec.vpc, &spec.name, FRESH).await?.own_or_free()? {
                     update(aws, spec, &existing).await?;
                     return Ok(existing);
                 }
@@ -166,10 +178,10 @@ async fn set_attributes(aws: &Aws, arn: &str, attributes: &[(&str, &str)]) -> Re
 }
 
 /// Waits until the load balancer is active.
-pub(crate) async fn wait_active(aws: &Aws, name: &str) -> Result<LoadBalancer> {
+pub(crate) async fn wait_active(aws: &Aws, vpc: &str, name: &str) -> Result<LoadBalancer> {
     let mut poll = Poll::new(ACTIVE_TIMEOUT, Duration::from_secs(5));
     loop {
-        let balancer = by_name(aws, name, FRESH).await?;
+        let balancer = by_name(aws, vpc, name, FRESH).await?;
         let state = balancer.as_ref().and_then(|balancer| balancer.state());
         match (state.and_then(|state| state.code()), &balancer) {
             (Some(LoadBalancerStateEnum::Active | LoadBalancerStateEnum::ActiveImpaired), Some(balancer)) => {
@@ -218,14 +230,14 @@ pub(crate) async fn delete(aws: &Aws, arn: &str) -> Result<()> {
 /// Deletes a load balancer and its target groups as far as possible. Returns `true` once all are gone.
 ///
 /// The network interfaces remain for a while and block other deletions, which the caller repeats.
-pub(crate) async fn delete_all(aws: &Aws, name: &str, target_groups: &[String]) -> Result<bool> {
-    if let Some(balancer) = by_name(aws, name, FRESH).await? {
+pub(crate) async fn delete_all(aws: &Aws, vpc: &str, name: &str, target_groups: &[String]) -> Result<bool> {
+    if let Some(balancer) = by_name(aws, vpc, name, FRESH).await? {
         delete(aws, arn_of(&balancer)).await?;
     }
     let deleted = try_join_all(target_groups.iter().map(|name| async move {
-        let Some(group) = target_group_by_name(aws, name, FRESH).await? else { return Ok(true) };
+        let Some(group) = target_group_by_name(aws, vpc, name, FRESH).await? else { return Ok(true) };
         delete_target_group(aws, group.target_group_arn().unwrap_or_default()).await
     }))
     .await?;
-    Ok(by_name(aws, name, FRESH).await?.is_none() && deleted.into_iter().all(|is_gone| is_gone))
+    Ok(by_name(aws, vpc, name, FRESH).await?.is_none() && deleted.into_iter().all(|is_gone| is_gone))
 }

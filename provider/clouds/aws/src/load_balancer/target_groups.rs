@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use aws_sdk_elasticloadbalancingv2::types::{ProtocolEnum, TargetGroup, TargetGroupAttribute, TargetTypeEnum};
 use clouds::{AnchorResource, Result};
+use futures_util::future::try_join_all;
 
+use super::ownership::Named;
 use crate::call::Api;
 use crate::client::Aws;
 use crate::failure::{ignore_not_found, is_gone};
@@ -39,8 +41,21 @@ pub(crate) fn target_group_name(prefix: &str, port: Port, anchor: &AnchorResourc
     naming::load_balancer(prefix, &port.target.to_string(), &anchor.id)
 }
 
-pub(crate) async fn target_group_by_name(aws: &Aws, name: &str, max_age: Duration) -> Result<Option<TargetGroup>> {
-    Ok(aws.target_groups(max_age).await?.iter().find(|group| group.target_group_name() == Some(name)).cloned())
+/// Returns the provider's target group with this name in the VPC.
+pub(crate) async fn target_group_by_name(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Option<TargetGroup>> {
+    Ok(named(aws, vpc, name, max_age).await?.own())
+}
+
+/// Returns those of these target groups that exist, in the same order.
+pub(crate) async fn target_groups_by_name(aws: &Aws, vpc: &str, names: &[String], max_age: Duration) -> Result<Vec<TargetGroup>> {
+    let groups = try_join_all(names.iter().map(|name| target_group_by_name(aws, vpc, name, max_age))).await?;
+    Ok(groups.into_iter().flatten().collect())
+}
+
+async fn named(aws: &Aws, vpc: &str, name: &str, max_age: Duration) -> Result<Named<TargetGroup>> {
+    let all = aws.target_groups(max_age).await?;
+    let Some(group) = all.iter().find(|group| group.target_group_name() == Some(name)) else { return Ok(Named::Nothing) };
+    Named::check(aws, group.clone(), group.target_group_arn().unwrap_or_default(), group.vpc_id() == Some(vpc)).await
 }
 
 /// Creates the target group, or finds it. Returns its ARN.
@@ -50,7 +65,7 @@ pub(crate) async fn ensure_target_group(aws: &Aws, name: &str, port: Port, vpc: 
     let client = &aws.clients().elb;
     let object = format!("target group `{name}`");
     let health_check_port = port.health_check.map_or_else(|| "traffic-port".to_owned(), |port| port.to_string());
-    let arn = if let Some(group) = target_group_by_name(aws, name, FRESH).await? {
+    let arn = if let Some(group) = named(aws, vpc, name, FRESH).await?.own_or_free()? {
         let arn = group.target_group_arn().unwrap_or_default().to_owned();
         if group.health_check_port() != Some(health_check_port.as_str()) {
             aws.call(Api::Elb, "elasticloadbalancing:ModifyTargetGroup", object.as_str())

@@ -93,6 +93,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
     let in_public_subnets = spec.public_ingress && anchors::topology(&anchor) == Topology::Private;
     let balancer_spec = LoadBalancerSpec {
         name: name.clone(),
+        vpc,
         public: spec.public_ingress,
         security_groups: vec![security_group_id.to_owned()],
         subnets: if in_public_subnets { &subnets.public } else { &subnets.nodes },
@@ -105,7 +106,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &RegionSpec, cx: &ApplyContext<'_, Re
         })
         .await?;
         // Route 53 rejects aliases of load balancers that are still provisioned.
-        let balancer = load_balancer::wait_active(aws, &name).await?;
+        let balancer = load_balancer::wait_active(aws, vpc, &name).await?;
         let dns = dns::ensure(aws, spec, &anchor, zone.as_deref(), &balancer).await?;
         progress.update(|region| region.dns.clone_from(&dns));
         Ok::<_, Error>(())
@@ -139,9 +140,17 @@ async fn update_tags(aws: &Aws, spec: &RegionSpec, anchor: &AnchorResource) -> R
         ids.extend(group.and_then(|group| group.group_id().map(str::to_owned)));
     }
     let mut arns = Vec::new();
-    arns.extend(load_balancer::by_name(aws, &balancer_name(anchor), FRESH).await?.and_then(|b| b.load_balancer_arn));
+    arns.extend(
+        load_balancer::by_name(aws, anchors::vpc_id(anchor), &balancer_name(anchor), FRESH)
+            .await?
+            .and_then(|b| b.load_balancer_arn),
+    );
     for name in target_group_names(anchor) {
-        arns.extend(load_balancer::target_group_by_name(aws, &name, FRESH).await?.and_then(|g| g.target_group_arn));
+        arns.extend(
+            load_balancer::target_group_by_name(aws, anchors::vpc_id(anchor), &name, FRESH)
+                .await?
+                .and_then(|g| g.target_group_arn),
+        );
     }
     if !ids.is_empty() {
         tags::delete_ec2_tags(aws, &ids, &removed).await?;
@@ -208,7 +217,7 @@ async fn check_no_clusters(aws: &Aws, anchor: &AnchorResource) -> Result<()> {
 async fn delete_parts(aws: &Aws, anchor: &AnchorResource) -> Result<bool> {
     let name = balancer_name(anchor);
     let target_group_names = target_group_names(anchor);
-    let delete_balancer = load_balancer::delete_all(aws, &name, &target_group_names);
+    let delete_balancer = load_balancer::delete_all(aws, anchors::vpc_id(anchor), &name, &target_group_names);
     let ((), is_balancer_gone) = try_join(dns::delete(aws, anchor), delete_balancer).await?;
     if !is_balancer_gone || anchors::is_in_existing_vpc(anchor) {
         return Ok(is_balancer_gone);

@@ -28,17 +28,14 @@ pub(crate) async fn read(aws: &Aws, id: &str, max_age: Duration) -> Result<Optio
 pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Duration) -> Result<RegionState> {
     let group_name = naming::ingress_security_group(&anchor.scope);
     let balancer_name = balancer_name(anchor);
-    let (network, group, balancer, target_groups, dns) = tokio::try_join!(
+    let target_group_names = target_group_names(anchor);
+    let (network, group, balancer, existing, dns) = tokio::try_join!(
         read_network(aws, anchor, max_age),
         security_group::by_name(aws, anchors::vpc_id(anchor), &group_name, max_age),
-        load_balancer::by_name(aws, &balancer_name, max_age),
-        aws.target_groups(max_age),
+        load_balancer::by_name(aws, anchors::vpc_id(anchor), &balancer_name, max_age),
+        load_balancer::target_groups_by_name(aws, anchors::vpc_id(anchor), &target_group_names, max_age),
         dns::read(aws, anchor),
     )?;
-    let existing: Vec<_> = target_group_names(anchor)
-        .into_iter()
-        .filter_map(|name| target_groups.iter().find(|group| group.target_group_name() == Some(name.as_str())))
-        .collect();
     let arns: Vec<String> = existing.iter().filter_map(|group| group.target_group_arn()).map(str::to_owned).collect();
     let Network { subnets, egress, mut drift } = network;
     drift.extend(security_group_drift(group.as_ref()));

@@ -5,6 +5,7 @@ use clouds::Result;
 
 use crate::call::Api;
 use crate::client::Aws;
+use crate::s3_client::EXPECTED_OWNER;
 use crate::s3_endpoint::{custom_endpoint, default_host};
 
 /// Path of `GetPublicAccessBlock` of S3 Control.
@@ -20,13 +21,14 @@ pub(crate) async fn allows_public_buckets(aws: &Aws) -> Result<bool> {
         Some(endpoint) => format!("{}/{PATH}", endpoint.trim_end_matches('/')),
         None => format!("https://{account}.{}/{PATH}", default_host(aws.region()).replacen("s3.", "s3-control.", 1)),
     };
-    let client = &aws.clients().s3;
+    let client = &crate::bucket::client(aws, aws.region()).await?;
     let response = aws
         .call(Api::S3, "s3:GetAccountPublicAccessBlock", format!("account `{account}`"))
         .send(|| {
             let (url, account) = (url.clone(), account.clone());
             let to_account = move |request: &mut HttpRequest| {
                 if request.set_uri(url.as_str()).is_ok() {
+                    request.headers_mut().remove(EXPECTED_OWNER);
                     request.headers_mut().insert("x-amz-account-id", account.clone());
                 }
             };

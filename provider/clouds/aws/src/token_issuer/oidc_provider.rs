@@ -1,11 +1,14 @@
 //! The OIDC provider in IAM. Its ARN contains the URL, so an account has one for each issuer.
 
+use std::time::Duration;
+
 use clouds::{ClusterRef, Error, Result};
 
 use crate::caches::Identity;
-use crate::call::Api;
+use crate::call::{Api, CONSISTENCY_TIMEOUT, Poll};
 use crate::client::Aws;
 use crate::cluster::belongs;
+use crate::failure::ignore_not_found;
 use crate::tags::{self, Tags};
 
 /// The audience of tokens for AWS, which is the default of the pod identity webhook.
@@ -22,7 +25,21 @@ pub(crate) fn arn(identity: &Identity, url: &str) -> String {
 
 struct Existing {
     tags: Tags,
-    has_audience: bool,
+    audiences: Vec<String>,
+    /// IAM falls back to the thumbprints if it does not trust the certificate of the issuer, so a foreign one lets its owner
+    /// stand in for the issuer.
+    has_only_own_thumbprint: bool,
+}
+
+impl Existing {
+    fn has_audience(&self) -> bool {
+        self.audiences.iter().any(|audience| audience == AUDIENCE)
+    }
+
+    /// With one of these, IAM accepts tokens that pods have given to other services.
+    fn foreign_audiences(&self) -> impl Iterator<Item = &String> {
+        self.audiences.iter().filter(|audience| *audience != AUDIENCE)
+    }
 }
 
 async fn find(aws: &Aws, arn: &str) -> Result<Option<Existing>> {
@@ -34,7 +51,8 @@ async fn find(aws: &Aws, arn: &str) -> Result<Option<Existing>> {
     match response {
         Ok(provider) => Ok(Some(Existing {
             tags: tags::from_iam(provider.tags()),
-            has_audience: provider.client_id_list().iter().any(|audience| audience == AUDIENCE),
+            audiences: provider.client_id_list().to_vec(),
+            has_only_own_thumbprint: provider.thumbprint_list().iter().all(|it| it.eq_ignore_ascii_case(THUMBPRINT)),
         })),
         Err(failure) if failure.is_not_found() => Ok(None),
         Err(failure) => Err(failure.into()),
@@ -43,6 +61,19 @@ async fn find(aws: &Aws, arn: &str) -> Result<Option<Existing>> {
 
 fn describe(arn: &str) -> String {
     format!("OIDC provider `{arn}`")
+}
+
+/// Returns how the provider differs from what [`ensure`] creates, one sentence each.
+pub(crate) async fn drift(aws: &Aws, arn: &str) -> Result<Vec<String>> {
+    let Some(existing) = find(aws, arn).await? else { return Ok(vec![format!("the {} is missing in IAM", describe(arn))]) };
+    let mut problems: Vec<String> = existing.foreign_audiences().map(|it| format!("also accepts the audience {it:?}")).collect();
+    if !existing.has_audience() {
+        problems.push(format!("does not accept the audience `{AUDIENCE}`"));
+    }
+    if !existing.has_only_own_thumbprint {
+        problems.push("has a thumbprint that the provider did not set".to_owned());
+    }
+    Ok(problems.iter().map(|problem| format!("the OIDC provider in IAM {problem}")).collect())
 }
 
 /// Creates or updates the provider. Returns its ARN.
@@ -69,11 +100,27 @@ pub(crate) async fn ensure(aws: &Aws, cluster: &ClusterRef, url: &str, all: &Tag
             message: format!("it was not created for cluster `{}`: delete it, or use another issuer URL", cluster.name),
         });
     }
-    if !existing.has_audience {
+    if !existing.has_audience() {
         aws.call(Api::Iam, "iam:AddClientIDToOpenIDConnectProvider", describe(&arn))
             .send(|| {
                 let request = client.add_client_id_to_open_id_connect_provider();
                 request.open_id_connect_provider_arn(&arn).client_id(AUDIENCE).send()
+            })
+            .await?;
+    }
+    for audience in existing.foreign_audiences() {
+        aws.call(Api::Iam, "iam:RemoveClientIDFromOpenIDConnectProvider", describe(&arn))
+            .send(|| {
+                let request = client.remove_client_id_from_open_id_connect_provider();
+                request.open_id_connect_provider_arn(&arn).client_id(audience).send()
+            })
+            .await?;
+    }
+    if !existing.has_only_own_thumbprint {
+        aws.call(Api::Iam, "iam:UpdateOpenIDConnectProviderThumbprint", describe(&arn))
+            .send(|| {
+                let request = client.update_open_id_connect_provider_thumbprint();
+                request.open_id_connect_provider_arn(&arn).thumbprint_list(THUMBPRINT).send()
             })
             .await?;
     }
@@ -97,19 +144,21 @@ pub(crate) async fn ensure(aws: &Aws, cluster: &ClusterRef, url: &str, all: &Tag
     Ok(arn)
 }
 
-/// Deletes the provider, unless it belongs to someone else.
-pub(crate) async fn delete(aws: &Aws, cluster: &ClusterRef, arn: &str) -> Result<()> {
-    match find(aws, arn).await? {
-        Some(existing) if belongs(&existing.tags, &cluster.scope, &cluster.name) => {}
-        _ => return Ok(()),
+/// Deletes the provider for a URL, and waits until reads show that. Returns its ARN if it stays, because it belongs to someone
+/// else.
+pub(crate) async fn delete(aws: &Aws, cluster: &ClusterRef, url: &str) -> Result<Option<String>> {
+    let arn = arn(aws.identity().await?, url);
+    match find(aws, &arn).await? {
+        None => return Ok(None),
+        Some(existing) if !belongs(&existing.tags, &cluster.scope, &cluster.name) => return Ok(Some(arn)),
+        Some(_) => {}
     }
     let client = &aws.clients().iam;
-    let deleted = aws
-        .call(Api::Iam, "iam:DeleteOpenIDConnectProvider", describe(arn))
-        .send(|| client.delete_open_id_connect_provider().open_id_connect_provider_arn(arn).send())
-        .await;
-    match deleted {
-        Err(failure) if !failure.is_not_found() => Err(failure.into()),
-        _ => Ok(()),
+    let call = aws.call(Api::Iam, "iam:DeleteOpenIDConnectProvider", describe(&arn));
+    ignore_not_found(call.send(|| client.delete_open_id_connect_provider().open_id_connect_provider_arn(&arn).send()).await)?;
+    let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
+    while find(aws, &arn).await?.is_some() {
+        poll.pause_or_timeout(&describe(&arn), "deleted").await?;
     }
+    Ok(None)
 }

@@ -97,7 +97,7 @@ async fn resumes_interrupted_regions_and_clusters() {
                     subnet_id: region.subnets[index as usize].id.clone(),
                     public_address: true,
                     image_id: image.id.clone(),
-                    root_disk: RootDisk { size_gib: 20, volume_type: "gp3".to_owned() },
+                    root_disk: RootDisk { size_gib: 20, volume_type: "gp3".to_owned(), encryption_key: None },
                     user_data: Zeroizing::new(format!("# {ownership_id}\n").into_bytes()),
                     bundle_fingerprint: "0123456789abcdef".to_owned(),
                     metadata_hop_limit: 1,

@@ -25,6 +25,10 @@ pub(crate) fn check(request: &Request, image: &Image) -> Result<(), AwsError> {
             let message = format!("Volumes of type '{volume_type}' cannot be boot volumes");
             return Err(AwsError::new("InvalidParameterCombination", message));
         }
+        if mapping.get("Ebs.KmsKeyId").is_some() && mapping.get("Ebs.Encrypted") != Some("true") {
+            let message = "The parameter KmsKeyId requires the parameter Encrypted to be set.";
+            return Err(AwsError::new("InvalidParameterDependency", message));
+        }
         let size = mapping.get("Ebs.VolumeSize").map(|size| size.parse::<u32>().unwrap_or(0));
         if root && size.is_some_and(|size| size < image.root_disk_gib) {
             return Err(AwsError::new(

@@ -154,7 +154,11 @@ fn version_item(name: &str, id: &str, template: &LaunchTemplate, number: usize) 
     };
     let mut disks = Element::new("blockDeviceMappingSet");
     for disk in data.structures("BlockDeviceMapping") {
-        let ebs = with(Element::new("ebs"), &disk, &[("volumeSize", "Ebs.VolumeSize"), ("volumeType", "Ebs.VolumeType")]);
+        let ebs = with(
+            Element::new("ebs"),
+            &disk,
+            &[("volumeSize", "Ebs.VolumeSize"), ("volumeType", "Ebs.VolumeType"), ("kmsKeyId", "Ebs.KmsKeyId")],
+        );
         disks.push(with(Element::new("item"), &disk, &[("deviceName", "DeviceName")]).node(ebs));
     }
     let content = with(Element::new("launchTemplateData"), data, &[("imageId", "ImageId"), ("userData", "UserData")]);

@@ -41,7 +41,7 @@ pub(crate) async fn register(cloud: &Cloud, request: &Request, account: &str, ti
     let root = mappings.iter().find(|mapping| mapping.get("DeviceName") == Some(ROOT_DEVICE));
     let missing = || AwsError::new("InvalidBlockDeviceMapping", "The root device has no snapshot");
     let snapshot = root.and_then(|root| root.get("Ebs.SnapshotId")).ok_or_else(missing)?.to_owned();
-    let volume_size = root.and_then(|root| root.get("Ebs.VolumeSize")).unwrap_or_default().to_owned();
+    let mut volume_size = root.and_then(|root| root.get("Ebs.VolumeSize")).unwrap_or_default().to_owned();
     {
         let state = cloud.state();
         let own = |owner: &str, region: &str| owner == account && region == request.region;
@@ -50,6 +50,9 @@ pub(crate) async fn register(cloud: &Cloud, request: &Request, account: &str, ti
         if !existing.is_completed() {
             // The error code of EC2 is not documented.
             return Err(AwsError::new("IncorrectState", format!("The snapshot '{snapshot}' is not completed")));
+        }
+        if volume_size.is_empty() {
+            volume_size = existing.volume_size.to_string();
         }
         if volume_size.parse::<u64>().is_ok_and(|size| size < existing.volume_size) {
             return Err(AwsError::new("InvalidBlockDeviceMapping", "The volume is smaller than its snapshot"));

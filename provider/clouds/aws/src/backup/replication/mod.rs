@@ -138,7 +138,7 @@ pub(crate) async fn stop(aws: &Aws, source: &str) -> Result<()> {
         }
         return delete_role(aws, source).await;
     }
-    let client = &aws.clients().s3;
+    let client = &crate::bucket::client(aws, aws.region()).await?;
     let deleted = aws
         .call(Api::S3, "s3:PutReplicationConfiguration", format!("the replication of bucket `{source}`"))
         .send(|| client.delete_bucket_replication().bucket(source).send())

@@ -3,6 +3,7 @@
 use clouds::Result;
 use serde_json::json;
 
+use crate::caches::Identity;
 use crate::client::Aws;
 use crate::iam_role::{self, RoleSpec};
 use crate::naming;
@@ -41,7 +42,7 @@ pub(crate) async fn read_boundary(aws: &Aws, source: &str) -> Result<Option<Stri
 
 /// Allows the role to replicate to these buckets.
 pub(crate) async fn write_policy(aws: &Aws, source: &str, replicas: &[&str]) -> Result<()> {
-    let partition = &aws.identity().await?.partition;
+    let Identity { partition, account } = aws.identity().await?;
     let arn = |bucket: &str| format!("arn:{partition}:s3:::{bucket}");
     // From S3's user guide, for a source and a destination with the same owner.
     let policy = json!({
@@ -61,6 +62,8 @@ pub(crate) async fn write_policy(aws: &Aws, source: &str, replicas: &[&str]) -> 
                 "Effect": "Allow",
                 "Action": ["s3:ReplicateObject", "s3:ReplicateDelete", "s3:ReplicateTags"],
                 "Resource": replicas.iter().map(|replica| format!("{}/*", arn(replica))).collect::<Vec<_>>(),
+                // If a replica is deleted, any account can take its name.
+                "Condition": { "StringEquals": { "s3:ResourceAccount": account } },
             },
         ],
     })

@@ -93,7 +93,7 @@ pub(crate) fn invalid_request(source: &str, error: &aws_sdk_s3::error::BuildErro
 }
 
 pub(crate) async fn write_configuration(aws: &Aws, source: &str, configuration: &ReplicationConfiguration) -> Result<()> {
-    let client = &aws.clients().s3;
+    let client = &crate::bucket::client(aws, aws.region()).await?;
     aws.call(Api::S3, PUT, format!("the replication of bucket `{source}`"))
         // Role and versioning may not be visible to S3's replication yet.
         .retry_not_found()
@@ -105,7 +105,7 @@ pub(crate) async fn write_configuration(aws: &Aws, source: &str, configuration: 
 
 /// Returns the replication configuration, if the bucket has one.
 pub(crate) async fn read_configuration(aws: &Aws, source: &str) -> Result<Option<ReplicationConfiguration>> {
-    let client = &aws.clients().s3;
+    let client = &crate::bucket::client(aws, aws.region()).await?;
     let response = aws
         .call(Api::S3, "s3:GetReplicationConfiguration", format!("the replication of bucket `{source}`"))
         .send(|| client.get_bucket_replication().bucket(source).send())

@@ -50,21 +50,23 @@ fn decompress(compressed: impl Read, sender: &mpsc::UnboundedSender<Block>, runt
     let mut disk = XzReader::new(compressed, true);
     let memory = Arc::new(Semaphore::new(MAX_BLOCKS));
     let mut partitions = None;
+    let mut buffer = vec![0; BLOCK_SIZE];
     for index in 0_i32.. {
-        let mut data = Vec::with_capacity(BLOCK_SIZE);
-        disk.by_ref().take(BLOCK_SIZE as u64).read_to_end(&mut data)?;
+        let length = fill(&mut disk, &mut buffer)?;
+        let data = &buffer[..length];
         let is_last = data.len() < BLOCK_SIZE;
         if index == 0 {
-            partitions = blocks_by_partition(&data);
+            partitions = blocks_by_partition(data);
         }
         let is_in_partition = partitions.as_ref().is_none_or(|all| all.iter().any(|blocks| blocks.contains(&index)));
-        let block = if data.iter().any(|byte| *byte != 0) {
+        let block = if data != &EMPTY[..length] {
             let permit = runtime.block_on(async {
                 tokio::select! {
                     () = sender.closed() => None,
                     permit = Arc::clone(&memory).acquire_owned() => permit.ok(),
                 }
             });
+            let mut data = data.to_vec();
             data.resize(BLOCK_SIZE, 0);
             Some(Block { index, data: data.into(), _memory: permit })
         } else if is_in_partition && !data.is_empty() {
@@ -80,6 +82,18 @@ fn decompress(compressed: impl Read, sender: &mpsc::UnboundedSender<Block>, runt
         }
     }
     Ok(())
+}
+
+/// Reads until the buffer is full or the disk ends. Returns the number of bytes.
+fn fill(disk: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
+    let mut length = 0;
+    while length < buffer.len() {
+        match disk.read(&mut buffer[length..])? {
+            0 => break,
+            count => length += count,
+        }
+    }
+    Ok(length)
 }
 
 /// Reads the parts of the image as they arrive.

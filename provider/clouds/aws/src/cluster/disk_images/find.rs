@@ -78,7 +78,7 @@ async fn list_snapshots(aws: &Aws, filters: Vec<Filter>, object: &str) -> Result
     Ok(snapshots)
 }
 
-/// Returns the AMI with this name.
+/// Returns the AMI with this name. Fails if it does not have the provider's tags, because nodes would boot from it.
 pub(super) async fn by_name(aws: &Aws, name: &str, object: &str) -> Result<Option<Ami>> {
     let client = &aws.clients().ec2;
     let filter = Filter::builder().name("name").values(name).build();
@@ -89,10 +89,18 @@ pub(super) async fn by_name(aws: &Aws, name: &str, object: &str) -> Result<Optio
             request.filters(filter.clone()).send()
         })
         .await?;
-    Ok(answer.images.unwrap_or_default().into_iter().next())
+    match answer.images.unwrap_or_default().into_iter().next() {
+        Some(image) if naming::disk_image(&tags::from_ec2(image.tags())) != name => Err(Error::NotOwned {
+            object: format!("{object} (`{}`)", image.image_id().unwrap_or_default()),
+            message: "it does not have the tags of the cluster. Find out who created it, and deregister it".to_owned(),
+        }),
+        image => Ok(image),
+    }
 }
 
-/// Returns the snapshots with this description.
+/// Returns the snapshots with this description and the provider's tags. Whoever can create a snapshot can choose its description.
 pub(super) async fn snapshots_of(aws: &Aws, name: &str, object: &str) -> Result<Vec<Snapshot>> {
-    list_snapshots(aws, vec![Filter::builder().name("description").values(name).build()], object).await
+    let mut snapshots = list_snapshots(aws, vec![Filter::builder().name("description").values(name).build()], object).await?;
+    snapshots.retain(|snapshot| naming::disk_image(&tags::from_ec2(snapshot.tags())) == name);
+    Ok(snapshots)
 }

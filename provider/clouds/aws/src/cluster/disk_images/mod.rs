@@ -72,10 +72,9 @@ async fn register(aws: &Aws, name: &str, tags: &Tags, official: &Ami, snapshot: 
         retried = &[DUPLICATE];
     }
     let root = official.root_device_name().unwrap_or_default();
-    let mapping = official.block_device_mappings().iter().find(|mapping| mapping.device_name() == Some(root));
+    // Without a size, which then is that of the snapshot. Nodes set their own.
     let disk = EbsBlockDevice::builder()
         .snapshot_id(snapshot)
-        .set_volume_size(mapping.and_then(|mapping| mapping.ebs()?.volume_size()))
         .volume_type(VolumeType::from(clouds::DEFAULT_DISK_TYPE))
         .delete_on_termination(true)
         .build();

@@ -11,15 +11,15 @@ use base64::engine::general_purpose::STANDARD;
 use clouds::{DiskImage, DiskImageSource, Error, OwnershipId, Result};
 use futures_util::{StreamExt, stream};
 use sha2::{Digest, Sha256};
+use tokio::sync::mpsc;
+use tokio::task::JoinHandle;
 
 use super::blocks::{self, BLOCK_SIZE, Block};
-use super::find;
+use super::{find, partitions};
 use crate::call::{Api, Poll};
 use crate::client::Aws;
 use crate::tags::{Tags, set_ec2_tags};
 
-/// Size of the snapshot. Talos' images for AWS have 8 GiB, and the root disk of a node has at least 10 GiB.
-const VOLUME_GIB: i64 = 10;
 /// Number of blocks that are written at the same time.
 const CONCURRENT_WRITES: usize = 16;
 /// Maximum number of downloads, if the connection breaks.
@@ -44,6 +44,38 @@ struct Pending {
     is_resumed: bool,
 }
 
+/// The task that decompresses an image.
+type Reader = JoinHandle<std::result::Result<(), String>>;
+
+/// A disk image whose first block has arrived.
+struct Disk {
+    size_gib: i64,
+    first: Block,
+    rest: mpsc::UnboundedReceiver<Block>,
+    reader: Reader,
+}
+
+impl Disk {
+    async fn read(image: DiskImage, object: &str) -> Result<Self> {
+        let failed =
+            |message: &str| Error::Failed { operation: DOWNLOAD, object: object.to_owned(), message: message.to_owned() };
+        let (mut rest, reader) = blocks::read(image);
+        let Some(first) = rest.recv().await else {
+            finish(reader, object).await?;
+            return Err(failed("the disk image is empty. Check `image_factory`"));
+        };
+        let size_gib = partitions::size_gib(&first.data)
+            .ok_or_else(|| failed("the disk image has no partition table, so it does not boot. Check `image_factory`"))?;
+        Ok(Self { size_gib, first, rest, reader })
+    }
+}
+
+/// Fails unless the whole image was read.
+async fn finish(reader: Reader, object: &str) -> Result<()> {
+    let read = reader.await.unwrap_or_else(|error| Err(error.to_string()));
+    read.map_err(|message| Error::Failed { operation: DOWNLOAD, object: object.to_owned(), message })
+}
+
 /// Returns the ID of a complete snapshot with the disk image. Its description is `name`.
 pub(super) async fn ensure_snapshot(aws: &Aws, name: &str, tags: &Tags, source: &dyn DiskImageSource) -> Result<String> {
     let object = format!("the disk of image `{name}`");
@@ -59,12 +91,20 @@ pub(super) async fn ensure_snapshot(aws: &Aws, name: &str, tags: &Tags, source: 
         // Before the snapshot is started, because the source may refuse.
         let image =
             source.open().await.map_err(|message| Error::Failed { operation: DOWNLOAD, object: object.clone(), message })?;
+        let disk = match Disk::read(image, &object).await {
+            Err(Error::Failed { operation: DOWNLOAD, message, .. }) if attempt < ATTEMPTS => {
+                tracing::warn!(message, "repeating the download");
+                attempt += 1;
+                continue;
+            }
+            other => other?,
+        };
         let snapshot = match pending.take() {
             Some(snapshot) => snapshot,
-            None => start(aws, name, tags, &object).await?,
+            None => start(aws, name, tags, disk.size_gib, &object).await?,
         };
-        tracing::info!(snapshot = snapshot.id, image = name, "uploading a disk image");
-        match write(aws, name, &snapshot, image, &object).await {
+        tracing::info!(snapshot = snapshot.id, image = name, size_gib = disk.size_gib, "uploading a disk image");
+        match write(aws, name, &snapshot, disk, &object).await {
             Ok(()) => {
                 wait_completed(aws, name, &snapshot.id, &object).await?;
                 return Ok(snapshot.id);
@@ -86,7 +126,7 @@ pub(super) async fn ensure_snapshot(aws: &Aws, name: &str, tags: &Tags, source: 
     }
 }
 
-async fn start(aws: &Aws, name: &str, tags: &Tags, object: &str) -> Result<Pending> {
+async fn start(aws: &Aws, name: &str, tags: &Tags, size_gib: i64, object: &str) -> Result<Pending> {
     let client = &aws.clients().ebs;
     // The same for all attempts of this call, so that EBS starts one snapshot.
     let token = OwnershipId::random().0;
@@ -95,7 +135,7 @@ async fn start(aws: &Aws, name: &str, tags: &Tags, object: &str) -> Result<Pendi
     let started = aws
         .call(Api::Ebs, "ebs:StartSnapshot", object)
         .send(|| {
-            let request = client.start_snapshot().client_token(&token).volume_size(VOLUME_GIB).description(name);
+            let request = client.start_snapshot().client_token(&token).volume_size(size_gib).description(name);
             request.set_tags(Some(accepted.clone())).send()
         })
         .await?;
@@ -105,17 +145,17 @@ async fn start(aws: &Aws, name: &str, tags: &Tags, object: &str) -> Result<Pendi
 }
 
 /// Writes all blocks and completes the snapshot. [`Error::Failed`] means that the image could not be read.
-async fn write(aws: &Aws, name: &str, snapshot: &Pending, image: DiskImage, object: &str) -> Result<()> {
-    let (mut blocks, reader) = blocks::read(image);
+async fn write(aws: &Aws, name: &str, snapshot: &Pending, disk: Disk, object: &str) -> Result<()> {
+    let Disk { first, mut rest, reader, .. } = disk;
     let mut checksums = BTreeMap::new();
-    let writes = stream::poll_fn(|cx| blocks.poll_recv(cx)).map(|block| put(aws, snapshot, block, object));
+    let writes =
+        stream::iter([first]).chain(stream::poll_fn(|cx| rest.poll_recv(cx))).map(|block| put(aws, snapshot, block, object));
     let mut writes = Box::pin(writes.buffer_unordered(CONCURRENT_WRITES));
     while let Some(written) = writes.next().await {
         let (index, checksum) = written?;
         checksums.insert(index, checksum);
     }
-    let read = reader.await.unwrap_or_else(|error| Err(error.to_string()));
-    read.map_err(|message| Error::Failed { operation: DOWNLOAD, object: object.to_owned(), message })?;
+    finish(reader, object).await?;
     let mut aggregated = Sha256::new();
     for checksum in checksums.values() {
         aggregated.update(checksum);

@@ -84,9 +84,10 @@ pub(super) fn place_of_group(anchor: &AnchorResource, group: &AutoScalingGroup) 
     place(anchor, group.auto_scaling_group_name(), &group_tags::read(group))
 }
 
-/// Returns the existing instances that have the tags of a cluster's groups, with these tags.
+/// Returns the existing instances in the network of a cluster that have the tags of its groups, with these tags.
 pub(super) fn tagged<'i>(anchor: &AnchorResource, instances: &'i [Instance]) -> Vec<(&'i Instance, Tags)> {
     let existing = instances.iter().filter(|instance| status(instance) != MachineStatus::Terminated);
+    let existing = existing.filter(|instance| instance.vpc_id() == Some(anchors::vpc_id(anchor)));
     let tagged = existing.map(|instance| (instance, tags::from_ec2(instance.tags())));
     tagged.filter(|(_, tags)| tags.contains_key(group_tags::GROUP) && belongs(tags, &anchor.scope, &anchor.name)).collect()
 }
@@ -287,7 +288,7 @@ fn launch_error(object: String, cause: &str) -> Error {
     } else if has(&["capacity", "Capacity"]) {
         "Add other types to `instance_types` of a spot pool, choose other `zones`, or apply again later."
     } else if has(&["Client.InternalError", "InvalidKMSKey"]) {
-        "If a customer managed KMS key encrypts the account's disks, allow the service-linked role of Auto Scaling to use it. To use another \
+        "If a customer managed KMS key encrypts the disks, allow the service-linked role of Auto Scaling to use it. To use another \
          role, set `autoscaling_role_arn`."
     } else {
         "Auto Scaling keeps trying. Correct the cause, and apply again."

@@ -43,7 +43,15 @@ pub(super) async fn ensure(aws: &Aws, cluster: &ClusterRef, spec: &GroupSpec, na
     let mut poll = Poll::new(CONSISTENCY_TIMEOUT, Duration::from_secs(2));
     let latest = loop {
         if let Some(latest) = latest(aws, name).await? {
-            break latest;
+            // The list has only templates with the provider's tags, but may not have a new one yet.
+            if aws.launch_templates(FRESH).await?.iter().any(|it| it.launch_template_id() == latest.launch_template_id()) {
+                break latest;
+            }
+            if poll.pause().await {
+                continue;
+            }
+            let message = format!("it has no tag `{}`. Find out who created it, and delete it", tags::CLUSTER);
+            return Err(Error::NotOwned { object, message });
         }
         let created = aws
             .call(Api::Ec2, CREATE, object.as_str())
@@ -121,6 +129,7 @@ async fn data(
         .volume_size(i32::try_from(root_disk.size_gib).unwrap_or(i32::MAX))
         .volume_type(VolumeType::from(root_disk.volume_type.as_str()))
         .encrypted(true)
+        .set_kms_key_id(root_disk.encryption_key.clone())
         .delete_on_termination(true)
         .build();
     let root_device = images::root_device(aws, image_id).await?;
@@ -184,7 +193,10 @@ pub(super) async fn read(aws: &Aws, name: &str) -> Result<(Zeroizing<Vec<u8>>, R
     let content = data.as_ref().and_then(|data| {
         let disk = data.block_device_mappings().first()?.ebs()?;
         let size_gib = u32::try_from(disk.volume_size()?).ok()?;
-        Some((data.user_data()?, RootDisk { size_gib, volume_type: disk.volume_type()?.as_str().to_owned() }))
+        Some((
+            data.user_data()?,
+            RootDisk { size_gib, volume_type: disk.volume_type()?.as_str().to_owned(), encryption_key: disk.kms_key_id.clone() },
+        ))
     });
     let Some((encoded, disk)) = content else {
         return Err(Error::NotFound {
