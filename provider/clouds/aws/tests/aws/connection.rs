@@ -169,7 +169,7 @@ async fn continues_an_interrupted_download() {
         ..settings()
     };
     let cloud = clouds_aws::connect("us-east-1", settings).await.unwrap();
-    let mut download = cloud.bucket("snapshots", None).await.unwrap().download("a.snapshot").await.unwrap();
+    let mut download = cloud.bucket("snapshots", Some("123456789012")).await.unwrap().download("a.snapshot").await.unwrap();
     let mut content = Vec::new();
     while let Some(part) = download.next().await.unwrap() {
         content.extend_from_slice(&part);
