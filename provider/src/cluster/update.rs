@@ -88,6 +88,7 @@ pub(super) async fn update(
         model.control_plane_instance_profile = plan.control_plane_instance_profile.clone();
         model.worker_instance_profile = plan.worker_instance_profile.clone();
         model.permissions_boundary = plan.permissions_boundary.clone();
+        model.disk_kms_key_arn = plan.disk_kms_key_arn.clone();
     });
 
     token_issuer::apply(&region_context, &cluster, &mut plan, &bundle).await?;

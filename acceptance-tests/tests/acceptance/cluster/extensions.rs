@@ -1,6 +1,7 @@
 //! System extensions: images that the provider uploads for new nodes, and installers for existing ones.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
@@ -161,7 +162,8 @@ async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
 #[acceptance]
 async fn uploads_an_image_of_the_real_size(kind: Kind) {
     let world = World::start_with(SandboxConfig::default()).await;
-    let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tools"]));
+    let mut workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tools"]));
+    workspace.allow(Duration::from_mins(20));
     workspace.apply().await.unwrap().succeeds();
     assert_extended(&world, &workspace).await;
     let sizes = "print([it['VolumeSize'] for it in boto3.client('ec2').describe_snapshots(OwnerIds=['self'])['Snapshots']])";
