@@ -142,17 +142,19 @@ locals {
     fdb-operator = local.backup_statements
   }
 
-  # apple/foundationdb 7.3.79, fdbclient/S3BlobStore.actor.cpp
+  # apple/foundationdb 7.3.79, fdbclient/S3BlobStore.actor.cpp. If the bucket is deleted, any account can take its name.
   backup_statements = [
     {
-      Sid      = "List"
-      Action   = ["s3:ListBucket"]
-      Resource = local.backup_bucket
+      Sid       = "List"
+      Action    = ["s3:ListBucket"]
+      Resource  = local.backup_bucket
+      Condition = { StringEquals = { "s3:ResourceAccount" = local.account } }
     },
     {
-      Sid      = "Objects"
-      Action   = ["s3:DeleteObject", "s3:GetObject", "s3:PutObject"]
-      Resource = "${local.backup_bucket}/*"
+      Sid       = "Objects"
+      Action    = ["s3:DeleteObject", "s3:GetObject", "s3:PutObject"]
+      Resource  = "${local.backup_bucket}/*"
+      Condition = { StringEquals = { "s3:ResourceAccount" = local.account } }
     },
   ]
 
