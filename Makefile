@@ -13,10 +13,13 @@ TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
 PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --
 # Options of the plugin that also render the charts of Go modules.
-RENDER := --vars flux/bootstrap.yaml --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}}'
+RENDER := --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}}'
 
 help: ## List these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
+
+install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
+	@scripts/install.sh
 
 quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it)
 	@$(XTASK) preflight --sandbox
@@ -56,7 +59,7 @@ flux-diff: ## Show what changed in each cluster since main (BASE=revision, OUTPU
 	@$(XTASK) tools kustomize helm charts >&2
 	@$(PLUGIN) diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
 
-mirror: ## Build the provider into a local mirror for `terraform init`
+mirror: ## Put the provider into a local mirror for `terraform init` (FROM=source, CLOUDS=docker)
 	@scripts/mirror.sh
 
 # For the drill's workflow, which compiles nothing where it has credentials.
@@ -85,7 +88,7 @@ sbom: ## Write the dependencies of the provider and the plugin to .build/sbom.cd
 
 scan: ## Scan the repository and the images in flux/ for vulnerabilities; needs Trivy
 	@$(XTASK) tools kustomize helm charts
-	$(if $(INFERADB_SCHEMA_DIR),,$(PLUGIN) schemas --vars flux/bootstrap.yaml)
+	$(if $(INFERADB_SCHEMA_DIR),,$(PLUGIN) schemas)
 	$(PLUGIN) build $(RENDER) > .build/objects.yaml
 	scripts/scan.sh .build/objects.yaml
 

@@ -1,9 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../base
-  - services.yaml
-  - routes.yaml
+  - ../without-canaries
   - secrets.yaml
 images:
   - name: ghcr.io/inferadb/engine
@@ -12,6 +10,8 @@ images:
     newTag: v1.2.3
   - name: ghcr.io/inferadb/dashboard
     newTag: v1.2.3
+transformers:
+  - ../image-repository
 patches:
   - target:
       kind: Deployment

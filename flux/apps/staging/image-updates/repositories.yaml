@@ -8,7 +8,7 @@ metadata:
     fluxcd.controlplane.io/reconcileEvery: 5m
 spec:
   type: OCIArtifactTag
-  url: oci://ghcr.io/inferadb/engine
+  url: oci://${IMAGE_REPOSITORY}/engine
   filter:
     includeTag: ^main-[0-9]{10}-[0-9a-f]{7,40}$
     limit: 1
@@ -22,7 +22,7 @@ metadata:
     fluxcd.controlplane.io/reconcileEvery: 5m
 spec:
   type: OCIArtifactTag
-  url: oci://ghcr.io/inferadb/control
+  url: oci://${IMAGE_REPOSITORY}/control
   filter:
     includeTag: ^main-[0-9]{10}-[0-9a-f]{7,40}$
     limit: 1
@@ -36,7 +36,7 @@ metadata:
     fluxcd.controlplane.io/reconcileEvery: 5m
 spec:
   type: OCIArtifactTag
-  url: oci://ghcr.io/inferadb/dashboard
+  url: oci://${IMAGE_REPOSITORY}/dashboard
   filter:
     includeTag: ^main-[0-9]{10}-[0-9a-f]{7,40}$
     limit: 1

@@ -5,7 +5,6 @@
 //! kustomize-controller does (`post_build`). ResourceSets are rendered by `resource_set`, and Helm releases by `helm`. `checks`
 //! contains the rules of `validate`, and `network` evaluates network policies for `diff`.
 
-mod artifact_generator;
 mod cache;
 mod checks;
 mod cli;
@@ -13,7 +12,7 @@ mod clusters;
 mod commands;
 mod confinement;
 mod crd;
-mod created_secrets;
+mod created_objects;
 mod decoys;
 mod envsubst;
 mod error;
@@ -34,6 +33,7 @@ mod network;
 mod object;
 pub mod output;
 mod parallel;
+mod placeholder;
 mod post_build;
 mod program;
 mod progress;
