@@ -5,10 +5,9 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Fault, Injection, Matcher};
 
 use crate::harness::configuration::Configuration;
-use crate::harness::policies::{BACKUPS, NETWORKS, allow_only, assert_calls_equal};
+use crate::harness::policies::{BACKUPS, BOUNDARY, NETWORKS, allow_only, assert_calls_equal, policy_with_boundary};
 use crate::harness::world::World;
 
-const FIRST_BOUNDARY: &str = "arn:aws:iam::123456789012:policy/first";
 const SECOND_BOUNDARY: &str = "arn:aws:iam::123456789012:policy/second";
 
 /// Returns the permissions boundary of the replication role, or `None`.
@@ -25,15 +24,15 @@ async fn creates_updates_and_destroys(kind: Kind) {
         let boundary = boundary.map(|arn| format!("permissions_boundary = \"{arn}\"")).unwrap_or_default();
         with_replica(&world, &format!("{settings}\nreplica {{\nprovider_region = \"us-west-1\"\n{boundary}\n}}"))
     };
-    allow_only(&world, &[NETWORKS, BACKUPS]);
-    let workspace = world.workspace(kind, &with("noncurrent_days = 7\ntags = { old = \"1\" }", Some(FIRST_BOUNDARY)));
+    world.aws().set_policy(Some(policy_with_boundary(&[NETWORKS, BACKUPS])));
+    let workspace = world.workspace(kind, &with("noncurrent_days = 7\ntags = { old = \"1\" }", Some(BOUNDARY)));
     workspace.apply().await.unwrap().succeeds();
     let backup = workspace.attributes("inferadb_fdb_backup.demo").await.unwrap();
     let (bucket, role) = (backup["bucket"].as_str().unwrap(), backup["replication_role"].as_str().unwrap());
     assert!(backup["url"].as_str().unwrap().starts_with("blobstore://"), "{backup}");
     assert_eq!(world.inventory().await.of("bucket").len(), 2, "the bucket and its replica");
     workspace.plan().await.unwrap().is_empty_plan();
-    assert_eq!(boundary(&world, role).await, FIRST_BOUNDARY);
+    assert_eq!(boundary(&world, role).await, BOUNDARY);
 
     // The update also restores the settings that new buckets have by default.
     world.aws().set_policy(None);
@@ -49,10 +48,13 @@ async fn creates_updates_and_destroys(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
     assert_eq!(boundary(&world, role).await, SECOND_BOUNDARY);
 
+    // The documented policy does not allow this.
+    world.aws().set_policy(None);
     workspace.write("main.tf", &with(longer, None).hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(boundary(&world, role).await, "None");
 
+    allow_only(&world, &[NETWORKS, BACKUPS]);
     workspace.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
     assert_calls_equal(&world, BACKUPS);

@@ -2,6 +2,8 @@
 
 use acceptance_tests::terraform::Kind;
 use acceptance_tests::terraform::workspace::Install;
+use regex::Regex;
+use serde_json::Value as Json;
 
 use crate::fixtures;
 use crate::page::commands;
@@ -69,6 +71,37 @@ fn accounts_only_differ_in_their_values() {
             assert_eq!(read(&format!("{directory}/{file}")), read(&format!("{first}/{file}")), "{directory}/{file}");
         }
     }
+}
+
+/// A role can only use what both its policy and its boundary allow.
+#[test]
+fn the_boundary_allows_the_actions_of_every_role() {
+    let boundary: Json = serde_json::from_str(&read("terraform/accounts/permissions-boundary.json.tftpl")).unwrap();
+    let has = |effect: &str, action: &str| {
+        let statements = boundary["Statement"].as_array().unwrap().iter();
+        let mut statements = statements.filter(|it| it["Effect"] == effect && (effect == "Allow" || it["Sid"] == "NoUserData"));
+        statements.any(|statement| {
+            let mut patterns = statement["Action"].as_array().unwrap().iter().map(|pattern| pattern.as_str().unwrap());
+            patterns.any(|pattern| pattern.strip_suffix('*').map_or(pattern == action, |start| action.starts_with(start)))
+        })
+    };
+    let modules = directories("terraform/modules").into_iter().map(|module| format!("terraform/modules/{module}/main.tf"));
+    let provider = ["integration/control-plane-policy.json", "integration/worker-policy.json", "backup/replication/role.rs"];
+    let actions = Regex::new(r#"\bAction"? *[:=] *(\[[^\]]*\]|"[^"]*")"#).unwrap();
+    let mut checked = 0;
+    for file in modules.chain(provider.map(|file| format!("provider/clouds/aws/src/{file}"))) {
+        let text = read(&file);
+        for list in actions.captures_iter(&text) {
+            for action in list[1].split('"').filter(|text| text.contains(':') && !text.contains([' ', '*'])) {
+                // The others are in trust policies, and in the policy of a queue.
+                if !action.starts_with("sts:") && action != "sqs:SendMessage" {
+                    assert!(has("Allow", action) && !has("Deny", action), "{file}: {action}");
+                    checked += 1;
+                }
+            }
+        }
+    }
+    assert!(checked > 80, "{checked}");
 }
 
 mod with_hashicorp_aws {

@@ -234,12 +234,35 @@ async fn drill_in_staging(kind: Kind) {
     tree.assert_empty().await;
 }
 
+/// The documented policies refuse to create a role without it.
+fn assert_roles_have_the_boundary(plan: &Json, environment: &str) {
+    let expected = format!("arn:aws:iam::123456789012:policy/inferadb-{environment}-boundary");
+    let changes = plan["resource_changes"].as_array().unwrap();
+    for (kind, pointer) in [
+        ("aws_iam_role", "/permissions_boundary"),
+        ("inferadb_cluster", "/permissions_boundary"),
+        ("inferadb_fdb_backup", "/replica/0/permissions_boundary"),
+    ] {
+        assert!(of_type(changes, kind).count() >= 2, "{kind}");
+        for resource in of_type(changes, kind) {
+            let after = &resource["change"]["after"];
+            assert_eq!(
+                after.pointer(pointer).and_then(Json::as_str),
+                Some(expected.as_str()),
+                "{}: {after}",
+                resource["address"]
+            );
+        }
+    }
+}
+
 /// Asserts that an environment has a plan, and that its settings are those of its clusters.
 async fn assert_planned_settings(environment: &str, options: &[&str], prefix: &str) {
     let tree = start(Kind::Terraform).await;
     tree.get(environment).await;
     tree.plan(environment, &[options, &["-out=plan"]].concat()).await.has_changes();
     let plan: Json = serde_json::from_str(&tree.run(environment, &["show", "-json", "plan"]).await.succeeds().stdout).unwrap();
+    assert_roles_have_the_boundary(&plan, environment.trim_start_matches("environments/"));
     for region in ["nyc1", "sfo1"] {
         let change = &plan["output_changes"]["cluster_settings"];
         let committed = settings::committed(&format!("{prefix}-{region}"));

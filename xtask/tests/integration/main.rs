@@ -6,6 +6,7 @@ mod links;
 mod pins;
 mod release;
 mod renovate;
+mod security_model;
 mod self_contained;
 mod set_version;
 mod task;

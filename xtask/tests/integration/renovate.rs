@@ -117,8 +117,16 @@ fn updates_the_tree_and_versions_yaml_together() {
 #[test]
 fn leaves_the_files_of_dependabot_alone() {
     let config = config();
-    assert_eq!(config["enabledManagers"], serde_json::json!(["flux", "custom.regex"]));
-    for file in list(&config["customManagers"]).chain([&config["flux"]]).flat_map(files_of) {
+    assert_eq!(config["enabledManagers"], serde_json::json!(["flux", "kustomize", "custom.regex"]));
+    for file in list(&config["customManagers"]).chain([&config["flux"], &config["kustomize"]]).flat_map(files_of) {
         assert!(file == "versions.yaml" || (file.starts_with("flux/") && !file.starts_with("flux/plugins/")), "{file}");
     }
+}
+
+#[test]
+fn proposes_releases_for_production_and_dev() {
+    let config = config();
+    let rule = list(&config["packageRules"]).filter(|rule| rule["matchDepNames"][0] == "ghcr.io/inferadb/**").last().unwrap();
+    assert_eq!(rule["enabled"], true, "the last rule that matches decides");
+    assert_eq!(rule["matchFileNames"], serde_json::json!(files_of(&config["kustomize"])));
 }

@@ -23,8 +23,7 @@ pub(crate) async fn execute(cloud: &Arc<Cloud>, mut request: Request, ticket: &T
     let policy = cloud.state().policy.clone();
     let is_boto3 = request.headers.get(http::header::USER_AGENT).is_some_and(|agent| agent.as_bytes().starts_with(b"Boto3"));
     if let Some(policy) = policy.filter(|_| !is_boto3) {
-        permissions::record(&policy, &request, account, ticket);
-        permissions::check(&policy, &request, account)?;
+        permissions::decide(cloud, &policy, &request, account).await.enforce(&request, account, ticket)?;
     }
     // A new bucket gets its settings in several calls to moto. Reads of S3 wait until it is complete.
     let waits = !request.is_read() || request.service == Service::S3;

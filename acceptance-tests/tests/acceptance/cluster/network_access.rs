@@ -18,6 +18,13 @@ rules = [rule for group in groups for rule in group["IpPermissions"] if rule.get
 print(",".join(sorted(range["CidrIp"] for rule in rules for range in rule["IpRanges"])))
 "#;
 
+/// Prints whether the nodes' security group admits WireGuard's port from its own members.
+const WIREGUARD: &str = r#"
+[group] = boto3.client("ec2").describe_security_groups(Filters=[{"Name": "group-name", "Values": ["* nodes"]}])["SecurityGroups"]
+own = [rule for rule in group["IpPermissions"] if any(pair["GroupId"] == group["GroupId"] for pair in rule["UserIdGroupPairs"])]
+print(any(rule["IpProtocol"] == "-1" or (rule["IpProtocol"] == "udp" and rule["FromPort"] <= 51871 <= rule["ToPort"]) for rule in own))
+"#;
+
 async fn open(world: &World) -> BTreeSet<String> {
     world.run_boto3(OPEN).await.split(',').map(str::to_owned).collect()
 }
@@ -48,6 +55,7 @@ async fn nodes_can_always_reach_the_kubernetes_api(kind: Kind) {
     let workspace = world.workspace(kind, &cluster(2, "\"127.0.0.1/32\""));
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(open(&world).await.len(), 4);
+    assert_eq!(world.run_boto3(WIREGUARD).await, "True");
     assert_eq!(open(&world).await, with_nodes(&world, "127.0.0.1/32").await);
     workspace.plan().await.unwrap().is_empty_plan();
 

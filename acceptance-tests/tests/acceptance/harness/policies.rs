@@ -32,12 +32,23 @@ fn statements(heading: &str) -> Vec<Json> {
     let page = std::fs::read_to_string(repository().join("docs/guides/aws-permissions.md")).unwrap();
     let section = page.split_once(&format!("\n## {heading}\n")).expect("the section in the page").1;
     let policy = section.split("```json").nth(1).and_then(|rest| rest.split("```").next()).expect("a policy in the section");
-    let policy: Json = serde_json::from_str(policy).unwrap();
+    let policy = policy.replace("ENVIRONMENT", "test").replace("BUCKET_PREFIX", "inferadb").replace("/ZONE_ID", "/*");
+    let policy: Json = serde_json::from_str(&policy).unwrap();
     policy["Statement"].as_array().unwrap().clone()
 }
 
-/// Returns the base policy together with those of these features.
+/// The permissions boundary that the policies require.
+pub(crate) const BOUNDARY: &str = "arn:aws:iam::123456789012:policy/inferadb-test-boundary";
+
+/// Returns [`policy_with_boundary`], for configurations whose roles have no permissions boundary.
 pub(crate) fn policy_for(features: &[&str]) -> Json {
+    let mut policy = policy_with_boundary(features);
+    policy["Statement"].as_array_mut().unwrap().retain(|statement| statement["Sid"] != "RolesNeedTheBoundary");
+    policy
+}
+
+/// Returns the base policy together with those of these features, for the environment `test`.
+pub(crate) fn policy_with_boundary(features: &[&str]) -> Json {
     let all: Vec<Json> = [BASE].iter().chain(features).flat_map(|heading| statements(heading)).collect();
     json!({ "Statement": all })
 }
@@ -64,7 +75,7 @@ fn recorded(world: &World, key: &str) -> BTreeSet<String> {
 pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
     let (used, denied) = (recorded(world, "Allowed"), recorded(world, "Denied"));
     let mut unused = Vec::new();
-    for statement in statements(heading) {
+    for statement in statements(heading).iter().filter(|statement| statement["Effect"] == "Allow") {
         let sid = statement["Sid"].as_str().unwrap();
         unused.extend(statement["Action"].as_array().unwrap().iter().map(|action| format!("{sid} {}", action.as_str().unwrap())));
     }

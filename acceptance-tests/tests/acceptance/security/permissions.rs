@@ -10,7 +10,9 @@ use sandbox::ledger::{Fault, Injection, Matcher};
 use crate::harness::assertions::cluster;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import_region_and_cluster;
-use crate::harness::policies::{BASE, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal, documented_policy};
+use crate::harness::policies::{
+    BASE, BOUNDARY, DNS, INTEGRATION, NETWORKS, PRIVATE, allow_only, assert_calls_equal, documented_policy, policy_with_boundary,
+};
 use crate::harness::world::World;
 use crate::integration::cloud_controller::create_objects_of_controllers;
 
@@ -164,9 +166,10 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
 async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     let world = World::start().await;
     let without = small(&world, "cloud_integration = false");
-    let with = |extra: &str| small(&world, &format!("cloud_integration = true\ndelete_volumes = true\n{extra}"));
+    let integration = format!("cloud_integration = true\ndelete_volumes = true\npermissions_boundary = \"{BOUNDARY}\"");
+    let with = |extra: &str| small(&world, &format!("{integration}\n{extra}"));
     let workspace = world.workspace(kind, &without);
-    allow_only(&world, &[NETWORKS, INTEGRATION]);
+    world.aws().set_policy(Some(policy_with_boundary(&[NETWORKS, INTEGRATION])));
     workspace.apply().await.unwrap().succeeds();
 
     // Instances only lose their profiles if a failed apply is reverted.
@@ -181,7 +184,6 @@ async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     assert_eq!(world.run_boto3(PRINT_AUDIENCES).await, "");
     apply(&workspace, &with("tags = { new = \"1\" }")).await;
     assert_eq!(world.run_boto3(PRINT_AUDIENCES).await, "sts.amazonaws.com");
-    apply(&workspace, &with("permissions_boundary = \"arn:aws:iam::123456789012:policy/boundary\"")).await;
 
     world.aws().set_policy(None);
     create_objects_of_controllers(&world, &cluster(&workspace).await).await;

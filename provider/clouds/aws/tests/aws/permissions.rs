@@ -8,6 +8,9 @@ use serde_json::Value;
 /// A call that needs no permission.
 const ALWAYS_ALLOWED: &str = "sts:GetCallerIdentity";
 
+/// The policies require a permissions boundary, so they do not allow the call that removes it.
+const NEVER_ALLOWED: &str = "iam:DeleteRolePermissionsBoundary";
+
 /// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
 const MAX_CHARACTERS: usize = 6144;
 
@@ -62,6 +65,7 @@ fn is_operation(literal: &str) -> bool {
 fn required() -> BTreeSet<String> {
     let mut required = called();
     required.remove(ALWAYS_ALLOWED);
+    required.remove(NEVER_ALLOWED);
     required.extend(IMPLICIT.map(str::to_owned));
     required
 }
@@ -78,6 +82,7 @@ fn documented_policy_matches_the_calls() {
     let allowed: BTreeSet<String> = policies
         .iter()
         .flat_map(|policy| policy["Statement"].as_array().unwrap())
+        .filter(|statement| statement["Effect"] == "Allow")
         .flat_map(|statement| statement["Action"].as_array().unwrap())
         .map(|action| action.as_str().unwrap().to_owned())
         .collect();

@@ -114,7 +114,9 @@ async fn set(cloud: &Cloud, key: &Key, parameters: &Parameters, group: &mut Grou
     for instance_type in &group.instance_types {
         let request = scaling::launch_request(&cloud.state(), key, group, instance_type, false).map_err(invalid)?;
         let policy = cloud.state().policy.clone();
-        if policy.is_some_and(|policy| permissions::check(&policy, &request, &key.0).is_err()) {
+        if let Some(policy) = policy
+            && !permissions::decide(cloud, &policy, &request, &key.0).await.is_allowed()
+        {
             let message = format!("You are not authorized to use launch template: {}", group.template.0);
             return Err(AwsError::new("AccessDenied", message).with_status(StatusCode::FORBIDDEN));
         }

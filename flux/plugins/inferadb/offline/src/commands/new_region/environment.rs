@@ -12,6 +12,7 @@ use super::error::RegionError;
 use super::hcl::{HclFile, key_name, label, replace_ranges, string_entry};
 use super::region::Region;
 use crate::error::{Error, Result};
+use crate::tree::path_on_disk;
 
 pub(super) struct Environment {
     pub(super) name: String,
@@ -191,7 +192,8 @@ fn check_not_overridden(root: &Path, folder: &str) -> Result<()> {
         let overrides = if file.ends_with(".auto.tfvars") {
             HclFile::read(root, &path)?.body.has_attribute("regions")
         } else if file.ends_with(".auto.tfvars.json") || file == "terraform.tfvars.json" {
-            let text = std::fs::read(root.join(&path)).map_err(|source| Error::Read { path: root.join(&path), source })?;
+            let on_disk = path_on_disk(root, &path)?;
+            let text = std::fs::read(&on_disk).map_err(|source| Error::Read { path: on_disk, source })?;
             serde_json::from_slice::<serde_json::Value>(&text).is_ok_and(|values| values.get("regions").is_some())
         } else {
             false
