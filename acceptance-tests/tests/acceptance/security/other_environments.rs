@@ -23,7 +23,7 @@ volume = node["BlockDeviceMappings"][0]["Ebs"]["VolumeId"]
 targets = boto3.client("elbv2").describe_target_groups()["TargetGroups"][0]
 role = next(one["RoleName"] for one in boto3.client("iam").list_roles()["Roles"] if one["RoleName"].endswith("control-plane"))
 issuer = boto3.client("iam").list_open_id_connect_providers()["OpenIDConnectProviderList"][0]["Arn"]
-unrelated = admin.create_vpc(CidrBlock="10.99.0.0/16")["Vpc"]["VpcId"]
+unrelated = admin.create_vpc(CidrBlock=admin.describe_vpcs(VpcIds=[node["VpcId"]])["Vpcs"][0]["CidrBlock"])["Vpc"]["VpcId"]
 backups = "inferadb-production-fdb-backup"
 everything = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]})
 tag = lambda value: [{"Key": "inferadb.com/environment", "Value": value}]

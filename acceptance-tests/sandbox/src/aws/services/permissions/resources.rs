@@ -156,7 +156,7 @@ fn in_s3(request: &Request, permission: &Permission) -> Vec<Permission> {
 async fn in_iam(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission: Permission) -> Permission {
     let parameters = &request.parameters;
     let getters = [
-        ("InstanceProfileName", "ListInstanceProfileTags"),
+        ("InstanceProfileName", "GetInstanceProfile"),
         ("RoleName", "GetRole"),
         ("OpenIDConnectProviderArn", "ListOpenIDConnectProviderTags"),
     ];
