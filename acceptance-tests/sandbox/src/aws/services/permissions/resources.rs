@@ -83,8 +83,9 @@ async fn in_ec2(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission
         return Vec::new();
     }
     let mut all = Vec::new();
-    // The groups in a rule are not the resources of the request.
-    for (_, id) in request.parameters.iter().filter(|(key, _)| !key.starts_with("Tag") && !key.starts_with("IpPermissions")) {
+    // IDs in tags, rules and templates are not the resources of the request.
+    let is_content = |key: &str| ["Tag", "IpPermissions", "LaunchTemplateData"].iter().any(|start| key.starts_with(start));
+    for (_, id) in request.parameters.iter().filter(|(key, _)| !is_content(key)) {
         let Some((start, digits)) = id.split_once('-') else { continue };
         let kind = EC2_TYPES.iter().find(|(known, _)| *known == start && digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
         if let Some((_, kind)) = kind {
