@@ -85,7 +85,9 @@ async fn in_ec2(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission
     let mut all = Vec::new();
     // IDs in tags, rules and templates are not the resources of the request.
     let is_content = |key: &str| ["Tag", "IpPermissions", "LaunchTemplateData"].iter().any(|start| key.starts_with(start));
-    for (_, id) in request.parameters.iter().filter(|(key, _)| !is_content(key)) {
+    let values = request.parameters.iter().filter(|(key, _)| !is_content(key)).map(|(_, value)| value);
+    let template = request.parameters.get("LaunchTemplateName").and_then(|name| template_id(cloud, caller, name));
+    for id in values.chain(template.as_deref()) {
         let Some((start, digits)) = id.split_once('-') else { continue };
         let kind = EC2_TYPES.iter().find(|(known, _)| *known == start && digits.bytes().all(|digit| digit.is_ascii_hexdigit()));
         if let Some((_, kind)) = kind {
@@ -98,6 +100,14 @@ async fn in_ec2(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission
         all.push(permission.clone()); // the new resource
     }
     all
+}
+
+fn template_id(cloud: &Cloud, caller: Caller<'_>, name: &str) -> Option<String> {
+    let state = cloud.state();
+    let mut templates = state.launch_templates.iter();
+    templates
+        .find(|(_, it)| it.account == caller.account && it.region == caller.region && it.name == name)
+        .map(|(id, _)| id.clone())
 }
 
 fn tags_in(response: &Element) -> Tags {
