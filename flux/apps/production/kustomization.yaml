@@ -9,6 +9,8 @@ images:
     newTag: v1.2.3
   - name: ghcr.io/inferadb/dashboard
     newTag: v1.2.3
+transformers:
+  - ../image-repository
 patches:
   # A patch without `target` would fail in a standby, whose role deletes the Deployment first.
   - target:

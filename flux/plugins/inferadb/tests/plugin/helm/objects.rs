@@ -133,7 +133,7 @@ fn validate_checks_rendered_objects() {
     let helm = helm();
     let repo = repo("");
     repo.write("theirs.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: team}\n");
-    repo.write("apps/source.yaml", "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: {name: flux-system, namespace: flux-system}\nspec: {url: 'https://example.com/x'}\n");
+    repo.write("apps/source.yaml", "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: {name: flux-system, namespace: flux-system}\nspec: {interval: 1h, url: 'https://example.com/x'}\n");
     repo.write(
         "charts/web/templates/pod.yaml",
         "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {containers: [{name: a, image: a}]}\n",
@@ -172,7 +172,7 @@ fn validate_checks_rendered_objects() {
 #[test]
 #[ignore = "needs kustomize, helm and charts"]
 fn cilium_equals_the_manifests_in_the_machine_configuration() {
-    let built = crate::repo::build_this_repository(&["--vars", "flux/bootstrap.yaml", "prod-nyc1"]);
+    let built = crate::repo::build_this_repository(&["prod-nyc1"]);
     let releases = kustomization(&built, "prod-nyc1", "controllers")["releases"].as_array().unwrap();
     let cilium = releases.iter().find(|one| one["name"] == "cilium").unwrap();
     assert!(cilium["objects"].is_array(), "{cilium:#}");
