@@ -1,7 +1,8 @@
 //! The resources that IAM checks a request for, and their condition keys (service authorization reference).
 //!
-//! A resource that does not exist has no tags. Buckets have none for IAM, unless they opt in, and neither have Route 53's objects.
-//! `iam:PassRole` gets none, because AWS calls the result unreliable (IAM user guide, "Grant a user permissions to pass a role").
+//! A resource that does not exist has no tags. Buckets have none for IAM, unless they opt in, and neither have Route 53's
+//! objects. `iam:PassRole` gets none, because AWS calls the result unreliable (IAM user guide, "Grant a user permissions to pass
+//! a role").
 
 use super::super::ec2::tags::{self, Tags};
 use super::policy::Permission;
