@@ -207,6 +207,7 @@ fn patches_of_an_environment_can_be_combined() {
 fn environments_use_the_documented_patches() {
     for environment in ENVIRONMENTS {
         let main = read(&format!("terraform/environments/{environment}/main.tf")).replace("${local.environment}", environment);
+        let main = main.replace("local.region_values[", "var.regions[");
         let (all_nodes, control_plane) = main.split_once("control_plane_patches").unwrap();
         for patch in documented_patches() {
             let expected = patch.applies_to(environment);
