@@ -12,8 +12,11 @@ type machineConfig []object
 
 // readMachineConfig returns the patches that the environment's main.tf lists, for the newest Talos version.
 func readMachineConfig(environment string) (config machineConfig) {
-	main := strings.NewReplacer("${local.environment}", environment, "${var.regions[each.key].talos_patches}", "since-v1.14").
-		Replace(read(*repository, "terraform/environments", environment, "main.tf"))
+	main := strings.NewReplacer(
+		"${local.environment}", environment,
+		"${var.regions[each.key].talos_patches}", "since-v1.14",
+		"${local.region_values[each.key].talos_patches}", "since-v1.14",
+	).Replace(read(*repository, "terraform/environments", environment, "main.tf"))
 	for _, match := range regexp.MustCompile(`file\("\$\{local\.patches\}/([^"]+)"\)`).FindAllStringSubmatch(main, -1) {
 		config = append(config, parse(read(*repository, "talos/patches", match[1]))...)
 	}

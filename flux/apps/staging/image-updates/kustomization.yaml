@@ -3,4 +3,3 @@ kind: Kustomization
 resources:
   - repositories.yaml
   - image-tags.yaml
-  - network-policy.yaml
