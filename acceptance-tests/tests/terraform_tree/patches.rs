@@ -13,7 +13,7 @@ use test_support::machinery::Machinery;
 use crate::page::{table, without_backticks};
 use crate::tree::{directories, files, read, read_yaml};
 
-const ENVIRONMENTS: [&str; 3] = ["dev", "staging", "production"];
+const ENVIRONMENTS: [&str; 4] = ["dev", "trial", "staging", "production"];
 
 /// Patches for clusters that were created with Talos v1.14 or later.
 const SINCE: &str = "since-v1.14/";
@@ -207,6 +207,7 @@ fn patches_of_an_environment_can_be_combined() {
 fn environments_use_the_documented_patches() {
     for environment in ENVIRONMENTS {
         let main = read(&format!("terraform/environments/{environment}/main.tf")).replace("${local.environment}", environment);
+        let main = main.replace("local.region_values[", "var.regions[");
         let (all_nodes, control_plane) = main.split_once("control_plane_patches").unwrap();
         for patch in documented_patches() {
             let expected = patch.applies_to(environment);

@@ -44,6 +44,10 @@ spec:
     substituteFrom:
       - kind: ConfigMap
         name: cluster-settings
+      # The name of the load balancer in a cluster without a domain. It is not in Git, because AWS chooses it.
+      - kind: ConfigMap
+        name: cluster-address
+        optional: true
       # The newest builds, only in staging: flux/apps/staging/image-updates
       - kind: ConfigMap
         name: image-tags

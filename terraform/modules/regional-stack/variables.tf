@@ -169,6 +169,12 @@ variable "control_plane" {
   default = {}
 }
 
+variable "disk_kms_key_arn" {
+  description = "ARN of a KMS key in the cluster's cloud region that encrypts the root disks of new nodes. Defaults to the account's default key for EBS."
+  type        = string
+  default     = null
+}
+
 variable "worker_pools" {
   description = "Worker pools by name. See the module `talos-cluster`. The pool `database` is reserved for FoundationDB. Without it, FoundationDB shares the other pools."
   type = map(object({
@@ -354,10 +360,11 @@ variable "backup" {
 variable "etcd_snapshots" {
   description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`."
   type = object({
-    bucket      = string
-    prefix      = optional(string)
-    keep        = optional(number, 10)
-    kms_key_arn = optional(string)
+    bucket                = string
+    expected_bucket_owner = optional(string)
+    prefix                = optional(string)
+    keep                  = optional(number, 10)
+    kms_key_arn           = optional(string)
   })
   default = null
 }
@@ -365,9 +372,10 @@ variable "etcd_snapshots" {
 variable "restore_from" {
   description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
   type = object({
-    bucket      = string
-    key         = string
-    secrets_key = optional(string)
+    bucket                = string
+    expected_bucket_owner = optional(string)
+    key                   = string
+    secrets_key           = optional(string)
   })
   default = null
 }
@@ -375,6 +383,30 @@ variable "restore_from" {
 ################################################################################
 # General
 ################################################################################
+
+variable "allowed_client_cidrs" {
+  description = "CIDR blocks of the clients that the gateway admits to all routes but `/healthz`. Defaults to `cidr_block` and `pod_cidr`. It only affects `cluster_settings`."
+  type        = list(string)
+  default     = null
+
+  validation {
+    condition     = var.allowed_client_cidrs == null ? true : length(var.allowed_client_cidrs) > 0 && alltrue([for block in var.allowed_client_cidrs : can(cidrnetmask(block))])
+    error_message = "`allowed_client_cidrs` must contain at least one IPv4 CIDR block, such as `203.0.113.7/32`, and nothing else."
+  }
+}
+
+variable "image_repository" {
+  description = "Registry and path of the images `engine`, `control` and `dashboard`. It only affects `cluster_settings`."
+  type        = string
+  default     = "ghcr.io/inferadb"
+  nullable    = false
+
+  # Clusters admit every image with this prefix, so a registry alone would admit all of its publishers.
+  validation {
+    condition     = can(regex("^[a-z0-9-]+(\\.[a-z0-9-]+)+(:[0-9]+)?(/[a-z0-9]([a-z0-9._-]*[a-z0-9])?)+$", var.image_repository))
+    error_message = "`image_repository` must be a registry and a path in lowercase, without a slash at the end, such as `ghcr.io/example`."
+  }
+}
 
 variable "active_region" {
   description = "Name and service CIDR block of the region whose database accepts writes. All other regions are standbys. Defaults to this region. It only affects `cluster_settings`."

@@ -12,11 +12,11 @@ locals {
 
   service_accounts = merge(
     {
-      cert-manager       = { namespace = "cert-manager", name = "cert-manager" }
-      cluster-autoscaler = { namespace = "cluster-autoscaler", name = "cluster-autoscaler" }
-      ebs-csi-driver     = { namespace = "ebs-csi-driver", name = "ebs-csi-controller" }
-      external-secrets   = { namespace = "external-secrets", name = "external-secrets" }
+      ebs-csi-driver   = { namespace = "ebs-csi-driver", name = "ebs-csi-controller" }
+      external-secrets = { namespace = "external-secrets", name = "external-secrets" }
     },
+    var.dns_zone == null ? {} : { cert-manager = { namespace = "cert-manager", name = "cert-manager" } },
+    var.autoscaling ? { cluster-autoscaler = { namespace = "cluster-autoscaler", name = "cluster-autoscaler" } } : {},
     var.etcd_snapshot_bucket == null ? {} : { etcd-snapshots = { namespace = "etcd-snapshots", name = "etcd-snapshots" } },
     var.backup_bucket == null ? {} : { for name in ["fdb-backup", "fdb-operator"] : name => { namespace = "inferadb", name = name } },
   )
@@ -37,7 +37,7 @@ locals {
         Condition = {
           "ForAllValues:StringEquals" = { "route53:ChangeResourceRecordSetsRecordTypes" = ["TXT"] }
           "ForAllValues:StringLike" = {
-            "route53:ChangeResourceRecordSetsNormalizedRecordNames" = ["_acme-challenge.${var.dns_zone}", "_acme-challenge.*.${var.dns_zone}"]
+            "route53:ChangeResourceRecordSetsNormalizedRecordNames" = ["_acme-challenge.${local.dns_zone}", "_acme-challenge.*.${local.dns_zone}"]
           }
         }
       },
@@ -142,21 +142,24 @@ locals {
     fdb-operator = local.backup_statements
   }
 
-  # apple/foundationdb 7.3.79, fdbclient/S3BlobStore.actor.cpp
+  # apple/foundationdb 7.3.79, fdbclient/S3BlobStore.actor.cpp. If the bucket is deleted, any account can take its name.
   backup_statements = [
     {
-      Sid      = "List"
-      Action   = ["s3:ListBucket"]
-      Resource = local.backup_bucket
+      Sid       = "List"
+      Action    = ["s3:ListBucket"]
+      Resource  = local.backup_bucket
+      Condition = { StringEquals = { "s3:ResourceAccount" = local.account } }
     },
     {
-      Sid      = "Objects"
-      Action   = ["s3:DeleteObject", "s3:GetObject", "s3:PutObject"]
-      Resource = "${local.backup_bucket}/*"
+      Sid       = "Objects"
+      Action    = ["s3:DeleteObject", "s3:GetObject", "s3:PutObject"]
+      Resource  = "${local.backup_bucket}/*"
+      Condition = { StringEquals = { "s3:ResourceAccount" = local.account } }
     },
   ]
 
-  # Without a bucket, its role does not exist.
+  # Without a zone or a bucket, its role does not exist.
+  dns_zone             = coalesce(var.dns_zone, "none")
   backup_bucket        = "${local.s3}:${coalesce(var.backup_bucket, "none")}"
   etcd_snapshot_bucket = "${local.s3}:${coalesce(var.etcd_snapshot_bucket, "none")}"
 }

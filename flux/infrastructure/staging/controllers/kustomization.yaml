@@ -12,3 +12,7 @@ components:
   - ../../base/controllers/kyverno/high-availability
 patches:
   - path: prometheus.yaml
+  - path: registry-access.yaml
+    target:
+      kind: CiliumNetworkPolicy
+      name: flux

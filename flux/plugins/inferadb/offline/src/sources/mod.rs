@@ -111,6 +111,22 @@ impl Sources {
         self.generators.iter().filter(may_create)
     }
 
+    /// Returns the files of the repository that an ArtifactGenerator may copy or merge into a source.
+    pub(crate) fn copied_files(&self, source: &str, repository: &Tree, artifacts: &Artifacts) -> Vec<String> {
+        let name = source.rsplit('/').next().unwrap_or_default();
+        let artifact = |(alias, used): (String, String)| {
+            Some((alias, self.artifact(&used, repository, &SourceOverrides::new(), artifacts).ok()?))
+        };
+        let inputs = |one: &Object| generator::inputs(one, name, &generator::sources(one).filter_map(artifact).collect());
+        self.generators_of(source).flat_map(inputs).collect()
+    }
+
+    /// Returns the sources that a source includes.
+    pub(crate) fn included(&self, source: &str) -> Vec<String> {
+        let includes = self.spec(source).map(|spec| checkout::selection(source, spec).includes).unwrap_or_default();
+        includes.into_iter().map(|include| include.source).collect()
+    }
+
     /// Returns the artifact of a source.
     pub(crate) fn artifact(
         &self,
@@ -213,6 +229,13 @@ impl Sources {
         Error::NotRendered(format!(
             "its source {source} is {what}, and `flux inferadb` downloads nothing. Pass a local folder with `--source {source}=DIR`."
         ))
+    }
+
+    /// Whether a source that is not available here may contain files of this repository: another revision of it, or an artifact
+    /// that CI builds from it. Only a GitRepository with another URL certainly does not.
+    pub(crate) fn may_be_this_repository(&self, source: &str) -> bool {
+        let has_git_url = |source: &str| source.starts_with("GitRepository/") && self.spec(source).is_some();
+        self.has_own_url(source) || !has_git_url(source) || !has_git_url(&self.root_source)
     }
 
     /// Whether a source is the same revision of the same repository as the root's.

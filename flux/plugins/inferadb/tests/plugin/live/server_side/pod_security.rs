@@ -8,6 +8,7 @@ pub(crate) fn admission_configuration(environment: &str) -> Value {
     let mut configuration = talos_defaults();
     let main = repository().join("terraform/environments").join(environment).join("main.tf");
     let main = std::fs::read_to_string(&main).unwrap_or_else(|error| panic!("{}: {error}", main.display()));
+    let main = main.replace("local.region_values[", "var.regions[");
     let main = main.replace("${local.environment}", environment).replace("${var.regions[each.key].talos_patches}", "since-v1.14");
     let patches: Vec<&str> = main.lines().filter_map(|line| line.trim().strip_prefix("file(\"${local.patches}/")).collect();
     assert!(!patches.is_empty(), "{environment}: no patches in its main.tf");
