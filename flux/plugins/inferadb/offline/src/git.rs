@@ -39,6 +39,8 @@ pub(crate) fn git(repository: &Path, arguments: &[&str], input: Stdio) -> Result
         // A partial clone would fetch, with the repository's `core.sshCommand` or `ext::` remote.
         .env("GIT_ALLOW_PROTOCOL", "")
         .env("GIT_NO_LAZY_FETCH", "1")
+        // Flux does not know `git replace`.
+        .env("GIT_NO_REPLACE_OBJECTS", "1")
         .args(["-c", "core.fsmonitor=", "-c", "safe.bareRepository=explicit", "-C"])
         .arg(std::path::absolute(repository).map_err(|source| Error::Read { path: repository.to_owned(), source })?)
         .args(arguments);
@@ -63,7 +65,7 @@ pub(crate) fn enclosing_repository(folder: &Path) -> Option<&Path> {
 pub(crate) fn list_files(root: &Path) -> Result<Option<String>> {
     let listed = git(root, &["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", "."], Stdio::null());
     match listed {
-        Ok(listed) => Ok(Some(String::from_utf8_lossy(&listed).into_owned())),
+        Ok(listed) => Ok(Some(records(&listed).flat_map(|path| [path, "\0"]).collect())),
         Err(Error::Command { message, .. }) if message.contains("not a git repository") => Ok(None),
         // Git is not installed. That matters in a repository, where ignored files must be left out.
         Err(Error::Program { .. }) if enclosing_repository(root).is_none() => Ok(None),
@@ -71,30 +73,67 @@ pub(crate) fn list_files(root: &Path) -> Result<Option<String>> {
     }
 }
 
-/// Reads the files of a commit below a folder (empty for all), with their paths in that folder.
-pub(crate) fn files_at_commit(repository: &Path, commit: &str, folder: &str) -> Result<Vec<(String, Vec<u8>)>> {
+/// Splits the output of `-z`. Leaves out names that are not UTF-8: no manifest can refer to them, and with replacement characters
+/// they would stand in for another file.
+fn records(listed: &[u8]) -> impl Iterator<Item = &str> {
+    listed.split(|byte| *byte == 0).filter_map(|record| str::from_utf8(record).ok()).filter(|record| !record.is_empty())
+}
+
+/// Fails if a revision starts with the name of several references. Git prefers a tag, which anybody who can push may create.
+pub(crate) fn check_unambiguous(repository: &Path, revision: &str) -> Result<()> {
+    let name = revision.split(['~', '^', ':']).next().unwrap_or_default();
+    let name = name.split("@{").next().unwrap_or_default();
+    let candidates = ["refs", "refs/tags", "refs/heads", "refs/remotes"].map(|folder| format!("{folder}/{name}"));
+    let arguments = ["for-each-ref", "--format=%(refname)"].into_iter().chain(candidates.iter().map(String::as_str));
+    let listed = git(repository, &arguments.collect::<Vec<_>>(), Stdio::null())?;
+    let listed = String::from_utf8_lossy(&listed);
+    let found: Vec<&str> = listed.lines().filter(|line| candidates.iter().any(|candidate| candidate == line)).collect();
+    if found.len() > 1 {
+        return Err(Error::Usage(format!("revision `{name}` is ambiguous. Use `{}`.", found.join("` or `"))));
+    }
+    Ok(())
+}
+
+/// Whether a file of the checkout has the same content in `HEAD`.
+pub(crate) fn is_committed(repository: &Path, file: &Path) -> bool {
+    let path = file.strip_prefix(repository).ok().and_then(Path::to_str);
+    let committed = path.and_then(|path| git(repository, &["cat-file", "blob", &format!("HEAD:./{path}")], Stdio::null()).ok());
+    committed.is_some_and(|committed| std::fs::read(file).is_ok_and(|content| content == committed))
+}
+
+/// What a commit has below a folder, by path in that folder.
+#[derive(Default)]
+pub(crate) struct Commit {
+    pub(crate) files: Vec<(String, Vec<u8>)>,
+    /// Symbolic links with their targets.
+    pub(crate) links: Vec<(String, Vec<u8>)>,
+}
+
+/// Reads a commit below a folder (empty for all).
+pub(crate) fn read_commit(repository: &Path, commit: &str, folder: &str) -> Result<Commit> {
     let pathspec = if folder.is_empty() { "." } else { folder };
     let listed = git(repository, &["ls-tree", "-r", "-z", "--full-tree", commit, "--", pathspec], Stdio::null())?;
-    let listed = String::from_utf8_lossy(&listed).into_owned();
-    // MODE SP TYPE SP HASH TAB PATH. Only regular files have a mode that starts with 100.
-    let entries: Vec<(&str, &str)> = listed
-        .split('\0')
-        .filter(|line| line.starts_with("100"))
+    // MODE SP TYPE SP HASH TAB PATH. The mode of a regular file starts with 100, and that of a link with 120.
+    let entries: Vec<(&str, &str, bool)> = records(&listed)
+        .filter(|line| line.starts_with("100") || line.starts_with("120"))
         .filter_map(|line| line.split_once('\t'))
-        .filter_map(|(meta, path)| Some((meta.rsplit(' ').next()?, path)))
+        .filter_map(|(meta, path)| Some((meta.rsplit(' ').next()?, path, meta.starts_with("120"))))
         .collect();
-    if let Some((_, path)) = entries.iter().find(|(_, path)| !is_valid_path(path)) {
+    if let Some((_, path, _)) = entries.iter().find(|(_, path, _)| !is_valid_path(path)) {
         return Err(Error::Usage(format!(
             "commit {commit} has the invalid path `{path}`, so Flux cannot check it out. Do not merge it: git does not create such commits."
         )));
     }
-    let contents = blobs(repository, entries.iter().map(|(hash, _)| *hash))?;
+    let contents = blobs(repository, entries.iter().map(|(hash, ..)| *hash))?;
     let relative = |path: &str| match folder {
         "" => Some(path.to_owned()),
         folder => path.strip_prefix(folder).and_then(|path| path.strip_prefix('/')).map(str::to_owned),
     };
-    let files = entries.into_iter().zip(contents).filter_map(|((_, path), content)| Some((relative(path)?, content)));
-    Ok(files.collect())
+    let mut read = Commit::default();
+    for ((_, path, is_link), content) in entries.into_iter().zip(contents) {
+        if is_link { &mut read.links } else { &mut read.files }.extend(relative(path).map(|path| (path, content)));
+    }
+    Ok(read)
 }
 
 /// Returns the contents of blobs, in order.

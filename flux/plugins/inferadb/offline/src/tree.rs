@@ -47,7 +47,41 @@ impl Tree {
             Some(listing) => listing.split('\0').filter(|path| git::is_valid_path(path)).map(str::to_owned).collect(),
             None => walk(root)?,
         };
-        Ok(Tree::from_paths(root, paths))
+        let mut tree = Tree::from_paths(root, paths);
+        let link = |path: &String| Some((path.clone(), std::fs::read_link(root.join(path)).ok()?));
+        for (path, target) in tree.files.keys().filter(|path| is_ignore_file(path)).filter_map(link).collect::<Vec<_>>() {
+            tree.follow_link(path, &target.to_string_lossy())?;
+        }
+        Ok(tree)
+    }
+
+    /// Replaces a link with the file of the tree that it names. Source-controller follows no link but a `.sourceignore`.
+    fn follow_link(&mut self, path: String, target: &str) -> Result<()> {
+        // After another link, `..` leads elsewhere.
+        let is_direct =
+            !target.starts_with('/') && target.split('/').skip_while(|part| matches!(*part, "." | "..")).all(|part| part != "..");
+        let target = join(parent_of(&path), target).filter(|target| is_direct && self.has_file(target));
+        let Some(content) = target.and_then(|target| self.files.get(&target)).cloned() else {
+            return Err(Error::Usage(format!(
+                "`{path}` is a link, but not to a file of the repository, so it is unknown what Flux ignores. Replace it with a file."
+            )));
+        };
+        self.insert(path, content);
+        Ok(())
+    }
+
+    /// Returns the tree with other contents for some files on disk, which are named by their canonical paths.
+    pub(crate) fn with_contents(&self, contents: &[(PathBuf, String)]) -> Self {
+        let mut tree = self.clone();
+        for (file, text) in contents {
+            let is_same = |own: &Path| own.file_name() == file.file_name() && own.canonicalize().is_ok_and(|own| own == *file);
+            for (path, content) in self.files.iter() {
+                if matches!(content, Content::Disk(own) if is_same(own)) && content.is_file() {
+                    tree.insert(path.clone(), Content::Memory(text.clone().into_bytes()));
+                }
+            }
+        }
+        tree
     }
 
     /// Returns all files below a folder, including those that git ignores.
@@ -79,7 +113,12 @@ impl Tree {
 
     /// Returns the files of a commit below a folder (empty for all).
     pub(crate) fn from_commit(repository: &Path, commit: &str, folder: &str) -> Result<Self> {
-        Ok(Tree::from_memory(git::files_at_commit(repository, commit, folder)?))
+        let git::Commit { files, links } = git::read_commit(repository, commit, folder)?;
+        let mut tree = Tree::from_memory(files);
+        for (path, target) in links.into_iter().filter(|(path, _)| is_ignore_file(path)) {
+            tree.follow_link(path, &String::from_utf8_lossy(&target))?;
+        }
+        Ok(tree)
     }
 
     pub(crate) fn from_memory(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> Self {
@@ -131,8 +170,8 @@ impl Tree {
             return self.subtree("").artifact(ignore);
         }
         let mut rules = SourceIgnore::default();
-        let is_ignore_file = |path: &&str| path.rsplit('/').next() == Some(".sourceignore") && self.has_file(path);
-        let mut files: Vec<&str> = self.files.keys().map(String::as_str).filter(is_ignore_file).collect();
+        let mut files: Vec<&str> =
+            self.files.keys().map(String::as_str).filter(|path| is_ignore_file(path) && self.has_file(path)).collect();
         // Parent folders first: later rules take precedence.
         files.sort_by_key(|path| parent_of(path).split('/').collect::<Vec<_>>());
         for path in files {
@@ -200,6 +239,10 @@ impl Tree {
     pub(crate) fn text(&self, path: &str) -> Result<String> {
         String::from_utf8(self.bytes(path)?).map_err(|_| Error::Encoding(path.to_owned()))
     }
+}
+
+fn is_ignore_file(path: &str) -> bool {
+    path.rsplit('/').next() == Some(".sourceignore")
 }
 
 /// Adds a folder and its parents.

@@ -94,6 +94,8 @@ pub(crate) struct ExternalValues {
     pub(crate) variables: Vec<(String, String)>,
     /// Whether a build used the variables.
     pub(crate) is_used: Arc<AtomicBool>,
+    /// The files with Secrets, and their content with placeholders. A repository that contains one must only see that.
+    pub(crate) secret_files: Vec<(PathBuf, String)>,
 }
 
 impl ExternalValues {
@@ -102,10 +104,16 @@ impl ExternalValues {
         let mut external = ExternalValues::default();
         for file in files {
             let text = std::fs::read_to_string(file).map_err(|source| Error::Read { path: file.clone(), source })?;
-            let path = file.display().to_string();
-            external.add_file(&path, &text)?;
+            let mut own = ExternalValues::default();
+            own.add_file(&file.display().to_string(), &text)?;
+            own.objects.iter_mut().for_each(secret_values::hide);
+            if own.objects.iter().any(|object| object.kind() == "Secret") {
+                let hidden = own.objects.iter().map(|object| yaml::emit(&object.0)).collect::<Vec<_>>().join("---\n");
+                external.secret_files.extend(file.canonicalize().ok().map(|file| (file, hidden)));
+            }
+            external.objects.append(&mut own.objects);
+            external.variables.append(&mut own.variables);
         }
-        external.objects.iter_mut().for_each(secret_values::hide);
         for assignment in assignments {
             let Some((name, value)) = assignment.split_once('=') else {
                 return Err(Error::Usage(format!("invalid `--set {assignment}`. Use the format NAME=VALUE.")));
@@ -126,6 +134,7 @@ impl ExternalValues {
             objects: [self.objects.clone(), declared.objects].concat(),
             variables: [declared.variables, self.variables.clone()].concat(),
             is_used: Arc::default(),
+            secret_files: Vec::new(),
         })
     }
 
@@ -143,7 +152,12 @@ impl ExternalValues {
         let invalid = |error: yaml::YamlError| Error::Usage(format!("{path}:{}: invalid YAML", error.line));
         for node in yaml::parse(text).map_err(invalid)? {
             let value = node.to_json();
-            if value["kind"].is_string() && value["metadata"].is_object() {
+            // As `kubectl get` prints several objects.
+            if let Some(items) = value["items"].as_array().filter(|_| value["kind"] == "List") {
+                self.objects.extend(items.iter().filter(|item| item.is_object()).cloned().map(Object));
+                continue;
+            }
+            if value["kind"] == "Secret" || (value["kind"].is_string() && value["metadata"].is_object()) {
                 self.objects.push(Object(value));
                 continue;
             }

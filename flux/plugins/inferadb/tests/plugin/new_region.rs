@@ -367,3 +367,22 @@ fn adds_regions_with_any_names() {
     );
     ran.unwrap();
 }
+
+#[test]
+fn follows_no_link() {
+    let (repo, outside) = (tree(), tempfile::tempdir().unwrap());
+    let moved = outside.path().join("moved");
+    let folder = "terraform/environments/staging";
+    repo.write(&format!("{folder}/more.auto.tfvars.json"), "{}");
+    let links = ["terraform.tfvars", "regions.tf", "more.auto.tfvars.json"].map(|file| format!("{folder}/{file}"));
+    for link in links.iter().map(String::as_str).chain([folder, "terraform", "flux/clusters"]) {
+        let (path, before) = (repo.path().join(link), files(&repo));
+        std::fs::rename(&path, &moved).unwrap();
+        std::os::unix::fs::symlink(&moved, &path).unwrap();
+        let ran = repo.run(&LONDON);
+        assert!(ran.code == 2 && files(&repo) == before, "{link}: {ran:?}");
+        std::fs::remove_file(&path).unwrap();
+        std::fs::rename(&moved, &path).unwrap();
+    }
+    assert_success(&repo.run(&LONDON));
+}

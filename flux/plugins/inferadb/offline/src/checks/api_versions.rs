@@ -63,6 +63,7 @@ const OLD_VERSIONS: &[(&str, &[&str], Removal, &str)] = &[
     ("flowcontrol.apiserver.k8s.io/v1beta1", &[], Kubernetes(26), "v1"),
     ("flowcontrol.apiserver.k8s.io/v1beta2", &[], Kubernetes(29), "v1"),
     ("flowcontrol.apiserver.k8s.io/v1beta3", &[], Kubernetes(32), "v1"),
+    ("helm.fluxcd.io/v1", &[], Past, "helm.toolkit.fluxcd.io/v2"),
     ("helm.toolkit.fluxcd.io/v2beta1", &[], Flux(7), "v2"),
     ("helm.toolkit.fluxcd.io/v2beta2", &[], Flux(8), "v2"),
     ("image.toolkit.fluxcd.io/v1alpha1", &[], Past, "v1"),

@@ -32,6 +32,12 @@ impl RuleSelection {
         (self.is_strict || is_requested) && !self.skipped.contains("schema-missing")
     }
 
+    /// Returns the rules that are checked by default, but that the repository turns off.
+    pub(crate) fn turned_off(&self, by_options: &[String]) -> Vec<&'static str> {
+        let ids = RULES.iter().filter(|rule| !rule.is_strict && !self.includes(rule)).map(|rule| rule.id);
+        ids.filter(|id| !by_options.iter().any(|option| option == id)).collect()
+    }
+
     pub(super) fn includes(&self, rule: &Rule) -> bool {
         (self.is_strict || !rule.is_strict) && !self.skipped.contains(rule.id)
     }

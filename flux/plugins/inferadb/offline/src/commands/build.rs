@@ -18,7 +18,8 @@ use crate::yaml;
 
 pub(super) fn run(args: &BuildArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Auto, false)?;
+    let releases =
+        releases::renderer(&args.releases, SchemaFolder::of_user(&builder.repository), &builder, RenderReleases::Auto, false)?;
     // Formatted while other clusters are still being built.
     let format = |cluster: &Cluster| match args.output {
         BuildOutput::Yaml => format_documents(cluster),

@@ -57,7 +57,7 @@ pub(super) fn run(args: &DoctorArgs) -> Result<Status> {
     if let Ok((tree, clusters)) = &fleet {
         checks.extend(check_coverage(args, tree, clusters));
     }
-    checks.push(check_schemas(fleet));
+    checks.push(check_schemas(&repository, fleet));
     let mut out = String::new();
     for check in &checks {
         let state = match check.state {
@@ -184,15 +184,15 @@ fn check_coverage(args: &RenderArgs, tree: &Tree, clusters: &[Cluster]) -> Vec<C
     unreached::find(tree, clusters).iter().map(check).collect()
 }
 
-fn check_schemas(fleet: Result<(Tree, Vec<Cluster>)>) -> Check {
+fn check_schemas(repository: &Path, fleet: Result<(Tree, Vec<Cluster>)>) -> Check {
     let fix = "flux inferadb schemas";
     let has_schemas =
         |folder: &SchemaFolder| folder.is_downloaded() || folder.locations(&BTreeSet::new()) != Locations::default();
-    let Some(folder) = SchemaFolder::of_user().filter(has_schemas) else {
+    let Some(folder) = SchemaFolder::of_user(repository).filter(has_schemas) else {
         return warn("there are no schemas, so `validate` does not check fields of objects, and fails with `--strict`", fix);
     };
     if !folder.is_downloaded() {
-        return ok(format!("schemas of unknown versions ({})", folder.0.display()));
+        return ok(format!("schemas of unknown versions ({})", folder.path.display()));
     }
     let missing = || -> Result<BTreeSet<String>> {
         let (tree, clusters) = fleet?;
@@ -201,7 +201,7 @@ fn check_schemas(fleet: Result<(Tree, Vec<Cluster>)>) -> Check {
         Ok(pins.iter().filter(|pin| !folder.has(pin)).map(Pin::title).collect())
     };
     match missing() {
-        Ok(missing) if missing.is_empty() => ok(format!("schemas ({})", folder.0.display())),
+        Ok(missing) if missing.is_empty() => ok(format!("schemas ({})", folder.path.display())),
         Ok(missing) => warn(format!("the schemas of {} are not downloaded", Vec::from_iter(missing).join(", ")), fix),
         Err(error) => warn("the versions of the schemas cannot be checked", error.to_string()),
     }

@@ -9,7 +9,7 @@ use crate::cli::{RenderArgs, RepositoryArgs};
 use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::fleet::{self, Cluster, Input};
-use crate::git::enclosing_repository;
+use crate::git::{enclosing_repository, is_committed};
 use crate::helm::ReleaseRenderer;
 use crate::locator::locate_failures;
 use crate::output::{print_note, print_warning};
@@ -45,7 +45,8 @@ impl<'a> FleetBuilder<'a> {
             print_warning(&warning);
         }
         let renderer = Renderer::new(kustomize, cache.clone());
-        let external_values = ExternalValues::read(&args.vars, &args.set)?;
+        let mut external_values = ExternalValues::read(&args.vars, &args.set)?;
+        external_values.secret_files.retain(|(file, _)| !is_committed(&repository, file));
         Ok(FleetBuilder { args, repository, cache, renderer, external_values })
     }
 
@@ -89,6 +90,7 @@ impl<'a> FleetBuilder<'a> {
         releases: Option<&ReleaseRenderer>,
         process: impl Fn(&Cluster) -> R + Sync,
     ) -> Result<BuiltFleet<R>> {
+        let tree = &tree.with_contents(&self.external_values.secret_files);
         let external_values = &self.external_values.with_settings(tree)?;
         let source_overrides = &self.source_overrides()?;
         let input = Input { tree, external: external_values, source_overrides, renderer: &self.renderer };
@@ -115,7 +117,8 @@ impl<'a> FleetBuilder<'a> {
             if !path.is_dir() {
                 return Err(invalid(&format!("folder `{}` does not exist", path.display())));
             }
-            overrides.insert(key.to_owned(), SourceOverride { path, is_used: AtomicBool::new(false) });
+            let secret_files = self.external_values.secret_files.clone();
+            overrides.insert(key.to_owned(), SourceOverride { path, secret_files, is_used: AtomicBool::new(false) });
         }
         Ok(overrides)
     }

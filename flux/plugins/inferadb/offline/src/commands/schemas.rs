@@ -18,11 +18,12 @@ use crate::tree::Tree;
 const MAX_UNREACHABLE: usize = 2;
 
 pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
-    let folder = args.dir.clone().map(SchemaFolder).or_else(SchemaFolder::of_user);
+    let builder = FleetBuilder::new(&args.render)?;
+    let folder = args.dir.clone().map(|path| SchemaFolder::new(path, &builder.repository));
+    let folder = folder.or_else(|| SchemaFolder::of_user(&builder.repository));
     let folder = folder.ok_or_else(|| Error::Usage("there is no cache folder. Set HOME, or use `--dir`.".to_owned()))?;
     folder.check_writable()?;
     let client = Client::new(&mirrors(args))?;
-    let builder = FleetBuilder::new(&args.render)?;
     let tree = Tree::from_folder(&builder.repository)?;
     let settings = Settings::read(&tree, args.kube_version.as_deref())?;
     let clusters = builder.build(&tree, &args.clusters, None)?;
@@ -45,7 +46,7 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     if !templated.is_empty() {
         let rendered = render(args, &builder, &tree, &folder)?;
         for (pin, crds) in templated {
-            if let Err(error) = store_rendered(&folder, pin, crds, &rendered) {
+            if let Err(error) = store_rendered(&folder, pin, &crds, &rendered, !args.clusters.is_empty()) {
                 print_error(&format!("{}: {error}", pin.title()));
                 failed += 1;
             }
@@ -58,7 +59,7 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
         return Ok(Status::Unreachable);
     }
     folder.export(&pins)?;
-    print_message(&format!("the schemas of {} pinned versions are in {}", pins.len(), folder.0.display()));
+    print_message(&format!("the schemas of {} pinned versions are in {}", pins.len(), folder.path.display()));
     Ok(Status::Success)
 }
 
@@ -142,7 +143,8 @@ fn render(args: &SchemasArgs, builder: &FleetBuilder<'_>, tree: &Tree, folder: &
     Ok(builder.build_with(tree, &builder.select_clusters(tree, &args.clusters)?, renderer.as_ref(), |_| ())?.clusters)
 }
 
-fn store_rendered(folder: &SchemaFolder, pin: &Pin, mut crds: Crds, clusters: &[Cluster]) -> Result<()> {
+fn store_rendered(folder: &SchemaFolder, pin: &Pin, shared: &Crds, clusters: &[Cluster], is_partial: bool) -> Result<()> {
+    let mut crds = Crds::default();
     for cluster in clusters {
         for release in cluster.releases.iter().filter(|release| chart_pin(cluster, &release.object).as_ref() == Ok(pin)) {
             if let Some(failure) = release.failure() {
@@ -153,5 +155,6 @@ fn store_rendered(folder: &SchemaFolder, pin: &Pin, mut crds: Crds, clusters: &[
             }
         }
     }
-    folder.put(pin, &crds.0)
+    folder.put_rendered(pin, crds.0, is_partial)?;
+    folder.put(pin, &shared.0)
 }

@@ -12,6 +12,9 @@ use crate::tree::Tree;
 
 /// How many archives may be inside of each other.
 const MAX_DEPTH: usize = 8;
+/// They set the URL that `#` refers to. Helm loads it if it spells the URL differently, as it does for `file:/PATH`.
+const IDS: [&str; 2] = ["$id", "id"];
+const REFERENCES: [&str; 3] = ["$ref", "$dynamicRef", "$recursiveRef"];
 
 /// Returns an equivalent chart. Fails if a schema refers to anything outside of itself.
 pub(super) fn rewrite(chart: &Tree) -> Result<Tree> {
@@ -25,7 +28,9 @@ fn rewrite_file(path: &str, content: Vec<u8>, depth: usize) -> Result<Vec<u8>> {
     let name = path.to_uppercase().to_lowercase();
     if name.contains("values.schema.json") {
         let text = content.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&content);
-        let schema: Value = serde_json::from_slice(text).map_err(|_| refuse("is not valid JSON"))?;
+        let mut schema: Value = serde_json::from_slice(text).map_err(|_| refuse("is not valid JSON"))?;
+        // References to the schema itself need no name for it.
+        schema.as_object_mut().into_iter().for_each(|root| root.retain(|key, _| !IDS.contains(&key.as_str())));
         return match find_outside_reference(&schema) {
             Some(reference) => Err(refuse(&format!("refers to `{reference}`"))),
             None => Ok(schema.to_string().into_bytes()),
@@ -54,7 +59,9 @@ fn find_outside_reference(schema: &Value) -> Option<&str> {
     match schema {
         Value::Array(items) => items.iter().find_map(find_outside_reference),
         Value::Object(map) => map.iter().find_map(|(key, value)| match (key.as_str(), value.as_str()) {
-            ("$ref" | "$dynamicRef" | "$recursiveRef", Some(reference)) => (!reference.starts_with('#')).then_some(reference),
+            (key, Some(url)) if REFERENCES.contains(&key) || (IDS.contains(&key) && has_reference(schema)) => {
+                (!url.starts_with('#')).then_some(url)
+            }
             ("$schema", Some(url)) => {
                 let is_built_in =
                     ["http://json-schema.org/", "https://json-schema.org/"].iter().any(|site| url.starts_with(site));
@@ -63,5 +70,13 @@ fn find_outside_reference(schema: &Value) -> Option<&str> {
             _ => find_outside_reference(value),
         }),
         _ => None,
+    }
+}
+
+fn has_reference(schema: &Value) -> bool {
+    match schema {
+        Value::Array(items) => items.iter().any(has_reference),
+        Value::Object(map) => map.iter().any(|(key, value)| REFERENCES.contains(&key.as_str()) || has_reference(value)),
+        _ => false,
     }
 }

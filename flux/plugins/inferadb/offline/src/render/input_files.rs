@@ -279,7 +279,8 @@ impl Collector<'_> {
             return Err(Error::Outside { path: origin.path.to_owned(), line, reference: reference.to_owned() });
         };
         // For kustomize, these can be URLs, paths of Windows, or inline text.
-        if reference.contains([':', '\\', '\n']) {
+        let has_user = reference.split_once('/').is_some_and(|(first, _)| first.contains('@'));
+        if reference.contains([':', '\\', '\n']) || has_user || is_remote(reference) {
             self.add_unresolved(origin, reference)?;
         }
         Ok(path)

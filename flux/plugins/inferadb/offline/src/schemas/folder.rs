@@ -3,6 +3,7 @@
 //! | path | content |
 //! | --- | --- |
 //! | `pinned/KEY/`, `pinned/KEY.tgz` | the schemas and the chart of a pin. The folder appears last, and complete |
+//! | `pinned/KEY.rendered/REPOSITORY/` | the definitions in its templates. Values can put anything there, so fleets do not share them |
 //! | `k8s/`, `crd-manifests/` | the schemas of the last fleet without their versions, for other tools |
 //!
 //! A folder without `pinned` is maintained by hand. All clusters then use its `k8s`, `crds`, `crd-manifests` and `charts`.
@@ -11,8 +12,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use sha2::{Digest as _, Sha256};
+
 use super::pins::{Origin, Pin};
-use crate::cache::Cache;
+use crate::cache::{Cache, hex};
 use crate::error::{Error, Result};
 use crate::installed::path_from_env;
 
@@ -24,7 +27,11 @@ const BUILT_IN: &str = "k8s";
 const DEFINITIONS: &str = "crd-manifests";
 
 #[derive(Clone)]
-pub(crate) struct SchemaFolder(pub(crate) PathBuf);
+pub(crate) struct SchemaFolder {
+    pub(crate) path: PathBuf,
+    /// The hash of the path of the repository that uses it.
+    repository: String,
+}
 
 /// The folders with the schemas of a cluster.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,22 +41,28 @@ pub(crate) struct Locations {
 }
 
 impl SchemaFolder {
+    pub(crate) fn new(path: PathBuf, repository: &Path) -> Self {
+        SchemaFolder { path, repository: hex(&Sha256::digest(repository.as_os_str().as_encoded_bytes())[..16]) }
+    }
+
     /// Returns `$INFERADB_SCHEMA_DIR`, or `schemas` in the user's cache. The folder may not exist.
-    pub(crate) fn of_user() -> Option<Self> {
-        path_from_env("INFERADB_SCHEMA_DIR").or_else(|| Some(Cache::of_user().folder()?.join("schemas"))).map(SchemaFolder)
+    pub(crate) fn of_user(repository: &Path) -> Option<Self> {
+        let path = path_from_env("INFERADB_SCHEMA_DIR").or_else(|| Some(Cache::of_user().folder()?.join("schemas")))?;
+        Some(SchemaFolder::new(path, repository))
     }
 
     /// Whether `flux inferadb schemas` has written to the folder.
     pub(crate) fn is_downloaded(&self) -> bool {
-        self.0.join(PINNED).is_dir()
+        self.path.join(PINNED).is_dir()
     }
 
     pub(crate) fn has(&self, pin: &Pin) -> bool {
-        self.schemas_of(pin).is_dir()
+        let rendered = self.rendered_of(pin);
+        self.schemas_of(pin).is_dir() && (rendered.is_dir() || !rendered.parent().is_some_and(Path::is_dir))
     }
 
     pub(crate) fn charts(&self) -> PathBuf {
-        self.0.join("charts")
+        self.path.join("charts")
     }
 
     /// Returns the existing folders for a cluster with these pins. Schemas of other versions are never used.
@@ -58,11 +71,11 @@ impl SchemaFolder {
         if self.is_downloaded() {
             for pin in pins {
                 let folders = if is_built_in(pin) { &mut locations.json_schemas } else { &mut locations.crds };
-                folders.push(self.schemas_of(pin));
+                folders.extend([self.rendered_of(pin), self.schemas_of(pin)]);
             }
         } else {
-            locations.json_schemas = vec![self.0.join(BUILT_IN), self.0.join("crds")];
-            locations.crds = vec![self.0.join(DEFINITIONS)];
+            locations.json_schemas = vec![self.path.join(BUILT_IN), self.path.join("crds")];
+            locations.crds = vec![self.path.join(DEFINITIONS)];
         }
         locations.json_schemas.retain(|folder| folder.is_dir());
         locations.crds.retain(|folder| folder.is_dir());
@@ -71,12 +84,12 @@ impl SchemaFolder {
 
     /// Fails if writing could replace somebody's files.
     pub(crate) fn check_writable(&self) -> Result<()> {
-        if self.is_downloaded() || fs::read_dir(&self.0).into_iter().flatten().next().is_none() {
+        if self.is_downloaded() || fs::read_dir(&self.path).into_iter().flatten().next().is_none() {
             return Ok(());
         }
         Err(Error::Usage(format!(
             "`{}` contains files that `flux inferadb schemas` did not write. Choose an empty folder with `--dir` or INFERADB_SCHEMA_DIR.",
-            self.0.display()
+            self.path.display()
         )))
     }
 
@@ -89,7 +102,7 @@ impl SchemaFolder {
         write(&self.archive_of(pin), archive)
     }
 
-    /// Adds schemas to a pin. Other fleets may have enabled other definitions of the same chart, so none are removed.
+    /// Stores the schemas of a pin that no fleet can influence.
     pub(crate) fn put(&self, pin: &Pin, files: &Files) -> Result<()> {
         let target = self.schemas_of(pin);
         if !target.is_dir() {
@@ -103,27 +116,40 @@ impl SchemaFolder {
         files.iter().try_for_each(|(path, content)| write(&target.join(path), content))
     }
 
+    /// Stores the definitions that the releases of this repository render. Those of earlier runs stay if `is_partial`.
+    pub(crate) fn put_rendered(&self, pin: &Pin, files: Files, is_partial: bool) -> Result<()> {
+        let target = self.rendered_of(pin);
+        let mut all = if is_partial { read(&target).unwrap_or_default() } else { Files::new() };
+        all.extend(files);
+        self.replace(target, &all)
+    }
+
     /// Replaces `k8s` and `crd-manifests` by the schemas of these pins. The first pin that has a kind provides it.
     pub(crate) fn export(&self, pins: &BTreeSet<Pin>) -> Result<()> {
         for (name, built_in) in [(BUILT_IN, true), (DEFINITIONS, false)] {
             let mut files = Files::new();
             for pin in pins.iter().rev().filter(|pin| is_built_in(pin) == built_in) {
                 files.extend(read(&self.schemas_of(pin))?);
+                files.extend(read(&self.rendered_of(pin)).unwrap_or_default());
             }
-            let target = self.0.join(name);
-            if read(&target).is_ok_and(|existing| existing == files) {
-                continue;
-            }
-            let (staged, previous) = (self.stage(&files)?, self.stage(&Files::new())?);
-            let _ = fs::rename(&target, previous.path());
-            fs::rename(staged.path(), &target).map_err(|source| Error::Write { path: target, source })?;
+            self.replace(self.path.join(name), &files)?;
         }
         Ok(())
     }
 
+    fn replace(&self, target: PathBuf, files: &Files) -> Result<()> {
+        if read(&target).is_ok_and(|existing| existing == *files) {
+            return Ok(());
+        }
+        let (staged, previous) = (self.stage(files)?, self.stage(&Files::new())?);
+        let _ = fs::rename(&target, previous.path());
+        let moved = target.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::rename(staged.path(), &target));
+        moved.map_err(|source| Error::Write { path: target, source })
+    }
+
     /// Writes files to a temporary folder on the same file system.
     fn stage(&self, files: &Files) -> Result<tempfile::TempDir> {
-        let parent = self.0.join(PINNED);
+        let parent = self.path.join(PINNED);
         let staged = fs::create_dir_all(&parent).and_then(|()| tempfile::tempdir_in(&parent));
         let staged = staged.map_err(|source| Error::Write { path: parent, source })?;
         files.iter().try_for_each(|(path, content)| write(&staged.path().join(path), content))?;
@@ -131,11 +157,15 @@ impl SchemaFolder {
     }
 
     fn schemas_of(&self, pin: &Pin) -> PathBuf {
-        self.0.join(PINNED).join(pin.key())
+        self.path.join(PINNED).join(pin.key())
+    }
+
+    fn rendered_of(&self, pin: &Pin) -> PathBuf {
+        self.path.join(PINNED).join(format!("{}.rendered", pin.key())).join(&self.repository)
     }
 
     pub(crate) fn archive_of(&self, pin: &Pin) -> PathBuf {
-        self.0.join(PINNED).join(format!("{}.tgz", pin.key()))
+        self.path.join(PINNED).join(format!("{}.tgz", pin.key()))
     }
 }
 

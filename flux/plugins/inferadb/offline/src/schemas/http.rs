@@ -6,9 +6,12 @@ use std::time::Duration;
 use regex::Regex;
 use serde_json::Value;
 use ureq::config::RedirectAuthHeaders;
+use ureq::http::Uri;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::unversioned::transport::DefaultConnector;
 use ureq::{Agent, ResponseExt as _, Timeout};
 
+use super::resolver::{RemoteOnly, is_same_server};
 use crate::error::{Error, Result};
 
 /// The largest Helm repositories have an index of about 30 MiB.
@@ -58,7 +61,8 @@ impl Client {
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_per_read(Some(RESPONSE_TIMEOUT))
             .timeout_global(Some(TOTAL_TIMEOUT));
-        Ok(Client { agent: config.build().new_agent(), mirrors })
+        let resolver = RemoteOnly { mirrors: mirrors.iter().filter_map(|(_, to)| to.parse().ok()).collect() };
+        Ok(Client { agent: Agent::with_parts(config.build(), DefaultConnector::new(), resolver), mirrors })
     }
 
     pub(crate) fn get(&self, url: &str) -> Result<Vec<u8>> {
@@ -72,6 +76,11 @@ impl Client {
         if response.status == 401
             && let Some(token_url) = token_url(&response.challenge)
         {
+            // The server gets the token, so it must not choose an internal one that hands out credentials.
+            let servers = [&token_url, &response.url].map(|url| url.parse::<Uri>().ok());
+            if !token_url.starts_with("https://") && !matches!(&servers, [Some(one), Some(other)] if is_same_server(one, other)) {
+                return Err(failed(&url, "the server asks for a token from another server without HTTPS"));
+            }
             let token_url = self.mirrored(&token_url);
             let answer = body(&token_url, self.send(&token_url, "application/json", None)?)?;
             let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
@@ -98,6 +107,7 @@ impl Client {
         }
         result.map_err(|error| match error {
             ureq::Error::RequireHttpsOnly(_) => failed(url, "the server redirects from HTTPS to HTTP"),
+            ureq::Error::Other(why) => failed(url, &why.to_string()),
             // rustls reports certificates that it rejects in this way.
             ureq::Error::Io(error) if error.kind() == std::io::ErrorKind::InvalidData => {
                 failed(url, &format!("{error}. To trust another certificate authority, set SSL_CERT_FILE."))

@@ -9,6 +9,7 @@ mod http;
 mod openapi;
 mod pins;
 mod registry;
+mod resolver;
 mod settings;
 
 pub(crate) use crds::{Crds, has_templated_crds};

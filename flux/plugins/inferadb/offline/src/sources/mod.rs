@@ -29,6 +29,8 @@ const MAX_INCLUDES: usize = 64;
 #[derive(Debug)]
 pub(crate) struct SourceOverride {
     pub(crate) path: PathBuf,
+    /// The files of `--vars` with Secrets, and their content with placeholders.
+    pub(crate) secret_files: Vec<(PathBuf, String)>,
     /// Whether any build used it.
     pub(crate) is_used: AtomicBool,
 }
@@ -174,10 +176,10 @@ impl Sources {
             included.push(artifact);
         }
         let select = |revision: &Tree| checkout::select(revision, &selection, &included);
-        if let Some(SourceOverride { path, is_used }) = local {
+        if let Some(SourceOverride { path, secret_files, is_used }) = local {
             is_used.store(true, Ordering::Relaxed);
             let key = ArtifactKey::Folder { path: path.display().to_string(), selection: selection.clone() };
-            return artifacts.get_or_create(key, || select(&Tree::from_folder(path)?));
+            return artifacts.get_or_create(key, || select(&Tree::from_folder(path)?.with_contents(secret_files)));
         }
         let folder = &self.root_folder;
         let key = ArtifactKey::Repository { folder: folder.clone(), selection: selection.clone() };
@@ -238,6 +240,15 @@ impl Sources {
         self.has_own_url(source) || !has_git_url(source) || !has_git_url(&self.root_source)
     }
 
+    /// Returns the root's source, if it has another URL or revision than it had `before`.
+    pub(crate) fn redirected_root(&self, before: &Sources) -> Option<&str> {
+        let (new, old) = (self.specs.get(&self.root_source)?, before.specs.get(&before.root_source)?);
+        let is_same = is_same_url(new["url"].as_str().unwrap_or_default(), old["url"].as_str().unwrap_or_default())
+            && revision(&new["ref"]) == revision(&old["ref"])
+            && ["endpoint", "bucketName", "prefix"].iter().all(|field| new[field] == old[field]);
+        (!is_same).then_some(&self.root_source)
+    }
+
     /// Whether a source is the same revision of the same repository as the root's.
     fn is_this_repository(&self, source: &str) -> bool {
         let (Some(one), Some(root)) = (self.specs.get(source), self.specs.get(&self.root_source)) else { return false };
@@ -259,10 +270,10 @@ fn is_same_url(one: &str, other: &str) -> bool {
     normalize(one) == normalize(other)
 }
 
-/// Returns what `spec.ref` of a source selects. `name` takes precedence over `commit`, `semver`, `tag` and `branch`.
+/// Returns what `spec.ref` of a source selects. `commit` takes precedence over all other fields, and `name` over the rest.
 fn revision(reference: &Value) -> (&'static str, String) {
     let text = |field: &str| reference[field].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
-    for field in ["name", "digest", "commit", "semver"] {
+    for field in ["commit", "digest", "name", "semver"] {
         if let Some(value) = text(field) {
             return (field, value);
         }
@@ -292,6 +303,7 @@ mod tests {
             (json!({"branch": "main"}), json!({"name": "refs/heads/main"}), true),
             (json!(null), json!({"branch": "master"}), true),
             (json!({"branch": "main"}), json!({"tag": "v1"}), false),
+            (json!({"branch": "main"}), json!({"name": "refs/heads/main", "commit": "1a2b"}), false),
             (json!({"branch": "main", "tag": "v1"}), json!({"tag": "v1"}), true),
         ] {
             assert_eq!(revision(&one) == revision(&other), is_same, "{one} and {other}");

@@ -10,6 +10,7 @@ mod output;
 mod pruning;
 pub(crate) mod rejections;
 mod release_guide;
+mod sync;
 
 use crate::repo::{Ran, Repo};
 

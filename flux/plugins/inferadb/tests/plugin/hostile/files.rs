@@ -120,6 +120,43 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
     }
 }
 
+#[test]
+#[ignore = "needs kustomize and helm"]
+fn the_id_of_a_schema_loads_nothing() {
+    let (machine, repo) = (Machine::new(), fleet());
+    std::fs::write(machine.path("schema.json"), format!(r#"{{"enum": ["{CANARY}"]}}"#)).unwrap();
+    repo.write("apps/kustomization.yaml", "resources: [web.yaml]\n");
+    repo.write("apps/web.yaml", &release(""));
+    repo.write("charts/web/Chart.yaml", "{apiVersion: v2, name: web, version: 1.0.0}");
+    repo.write("charts/web/templates/a.yaml", PLAIN);
+    let build = |schema: &str| {
+        repo.write("charts/web/values.schema.json", schema);
+        machine.run_both_ways(&repo, &["build"])
+    };
+    let schema = format!(r##"{{"$id": "file:{}", "allOf": [{{"$ref": "#"}}]}}"##, machine.path("schema.json").display());
+    for schema in [format!(r#"{{"allOf": [{schema}]}}"#), schema] {
+        build(&schema).iter().for_each(|ran| assert_no_canary(ran, &schema));
+    }
+    for ran in build(r##"{"$id": "https://example.com/a.json", "$ref": "#/$defs/a", "$defs": {"a": {"$id": "b.json"}}}"##) {
+        assert!(ran.out.contains("name: plain"), "{ran:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize and helm"]
+fn a_folder_that_is_also_a_remote_is_not_cloned() {
+    let (machine, repo) = (Machine::new(), fleet());
+    super::write_script(&machine.path("git"), &format!("echo >> {}", machine.path("ran").display()));
+    let start = format!("PATH={} exec {} \"$@\"", machine.path("").display(), test_support::program("kustomize").display());
+    super::write_script(&machine.path("shim"), &start);
+    for folder in ["me@localhost/a/b", "github.com/a/b"] {
+        repo.write("apps/kustomization.yaml", &format!("resources: [{folder}]\n"));
+        repo.write(&format!("apps/{folder}/kustomization.yaml"), "resources: []\n");
+        repo.command(&["build"]).env("KUSTOMIZE", machine.path("shim")).output().unwrap();
+        assert!(!machine.path("ran").exists(), "{folder}");
+    }
+}
+
 fn pack_subchart(repo: &Repo, schema: &str) {
     let mut archive = tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default()));
     let object = PLAIN.replace("plain", "from-subchart");

@@ -50,3 +50,26 @@ fn the_output_does_not_depend_on_the_values_of_secrets() {
         assert!(one.contains("use0") && (command != ["build"] || one.contains("-placeholder-password")), "{one}");
     }
 }
+
+/// CI often writes the file into the checkout.
+#[test]
+#[ignore = "needs kustomize and helm"]
+fn a_repository_cannot_include_the_file_with_the_secrets() {
+    let (machine, repo) = (Machine::new(), fleet());
+    repo.write("apps/kustomization.yaml", "configMapGenerator: [{name: out, namespace: default, files: [../vars.yaml]}]\n");
+    repo.write("vars.yaml", "# Committed, so that a rule about untracked files does not apply.\n");
+    repo.commit();
+    let secret = format!(
+        "{{apiVersion: v1, kind: Secret, metadata: {{name: own, namespace: flux-system}}, stringData: {{TOKEN: {CANARY}}}}}"
+    );
+    let source = ["build", "--source", "GitRepository/flux-system/flux-system=."];
+    for file in [secret.clone(), format!("{{apiVersion: v1, kind: List, metadata: {{}}, items: [{secret}]}}")] {
+        repo.write("vars.yaml", &file);
+        for command in [&["diff", "HEAD"][..], &source] {
+            for ran in machine.run_both_ways(&repo, &[command, &["--vars", "vars.yaml"]].concat()) {
+                super::assert_no_canary(&ran, &file);
+                assert!(ran.out.contains("placeholder-token"), "{ran:?}");
+            }
+        }
+    }
+}

@@ -183,3 +183,18 @@ fn warns_about_ranges_and_private_charts() {
         assert!(ran.code == 0 && ran.err.contains(&format!("default/widgets: {why}")), "{ran:?}");
     }
 }
+
+#[test]
+#[ignore = "needs kustomize and helm"]
+fn the_values_of_another_fleet_change_no_definition() {
+    let (own, other) = (Fleet::new(), Fleet::new());
+    let template = crd("Widget", "FIELD").replace("FIELD", "{{ .Values.install }}");
+    own.publish_in_index("widgets", "1.0.0", &[("templates/crd.yaml", &template)]);
+    for (fleet, field) in [(&own, "size"), (&other, "sise")] {
+        fleet.repo.write("clusters/one/release.yaml", &helm_release(STABLE, "1.0.0").replace("true", field));
+        fleet.repo.write("clusters/one/widget.yaml", &custom("Widget", "sise"));
+    }
+    own.downloads(&["--helm", &helm()]);
+    other.downloads(&["--helm", &helm(), "--dir", own.repo.cache().join("schemas").to_str().unwrap()]);
+    own.validates(1, "'sise' was unexpected");
+}

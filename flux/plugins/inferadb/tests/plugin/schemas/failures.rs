@@ -90,3 +90,26 @@ fn gives_up_early_if_the_proxy_is_unreachable() {
     assert!(ran.err.contains("Check the network and HTTPS_PROXY, or use `--mirror`."), "{ran:?}");
     assert!(!fleet.repo.path().join("new").exists());
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_repository_reaches_no_server_of_the_machine() {
+    let fleet = with_chart_in_index();
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = server.local_addr().unwrap().port();
+    std::thread::spawn(move || server.incoming().for_each(drop));
+    fleet.registry.answer("charts.example.com/stable/index.yaml", Answer::Redirect(format!("https://127.0.0.1:{port}/")));
+    refuses(&fleet, "is a local address");
+    for host in ["127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]"] {
+        fleet.repo.write("clusters/one/release.yaml", &helm_release(&format!("url: 'http://{host}:{port}'"), "1.0.0"));
+        refuses(&fleet, "is a local address");
+    }
+}
+
+#[test]
+#[ignore = "needs kustomize"]
+fn a_server_gets_no_token_of_an_internal_one() {
+    let fleet = with_chart_in_index();
+    fleet.registry.answer("charts.example.com/stable/index.yaml", Answer::Challenge("http://127.0.0.1:1/token".to_owned()));
+    refuses(&fleet, "asks for a token from another server without HTTPS");
+}

@@ -100,7 +100,10 @@ impl Fleet {
     pub(super) fn download(&self, options: &[&str]) -> Ran {
         let mut command = self.repo.command(&[&["schemas"], options].concat());
         command.env("FLUX_INFERADB_MIRRORS", format!("https://={}", self.registry.url));
-        command.env("SSL_CERT_FILE", self.registry.certificate.path()).env_remove("SSL_CERT_DIR").env("NO_PROXY", "127.0.0.1");
+        command.env("SSL_CERT_FILE", self.registry.certificate.path()).env_remove("SSL_CERT_DIR");
+        for name in ["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"] {
+            command.env_remove(name).env_remove(name.to_lowercase());
+        }
         Ran::new(&command.output().unwrap())
     }
 

@@ -20,6 +20,8 @@ const TOKEN: &str = "anonymous-token";
 pub(super) enum Answer {
     Content(Vec<u8>),
     Redirect(String),
+    /// HTTP 401, with the URL for a token.
+    Challenge(String),
     /// HTTP 503 once, and then the content.
     Unavailable(Vec<u8>),
 }
@@ -112,6 +114,7 @@ fn serve(mut stream: impl Read + Write, state: &Mutex<State>) -> std::io::Result
         }
         Some(Answer::Content(content)) => (200, String::new(), content),
         Some(Answer::Redirect(url)) => (307, format!("Location: {url}\r\n"), Vec::new()),
+        Some(Answer::Challenge(url)) => (401, format!("WWW-Authenticate: Bearer realm=\"{url}\"\r\n"), Vec::new()),
         Some(Answer::Unavailable(content)) => {
             state.answers.insert(path.to_owned(), Answer::Content(content));
             (503, String::new(), Vec::new())

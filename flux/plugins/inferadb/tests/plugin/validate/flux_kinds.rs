@@ -109,3 +109,20 @@ fn the_kubernetes_of_the_cluster_decides_what_is_removed() {
     repo.write(".flux-inferadb.yaml", "schemas: {kubernetes: {a: \"1.31\"}}\n");
     assert_lines(&report(&repo, &[]).findings, &["removed in Kubernetes 1.16"]);
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn groups_that_flux_does_not_have_are_findings_unless_the_summary_says_otherwise() {
+    let object =
+        |version: &str, kind: &str| format!("{{apiVersion: {version}, kind: {kind}, metadata: {{name: a, namespace: default}}}}");
+    let repo = crate::repo::Repo::new(&[
+        ("clusters/one/apps.yaml", crate::repo::APPS),
+        ("apps/a.yaml", &object("kustomize.toolkit.flux.io/v1", "Kustomization")),
+        ("apps/b.yaml", &object("helm.fluxcd.io/v1", "HelmRelease")),
+    ]);
+    let ran = repo.run(&["validate"]);
+    assert!(ran.out.contains("apps/a.yaml:1: schema: ") && ran.out.contains("apps/b.yaml:1: deprecated-api: "), "{ran:?}");
+    repo.write(".flux-inferadb.yaml", "skip-rules: [schema]\n");
+    let ran = repo.run(&["validate"]);
+    assert!(ran.err.contains("; `skip-rules` turns off schema"), "{ran:?}");
+}

@@ -54,7 +54,7 @@ pub(super) struct Mismatch {
 /// Returns what is wrong with an object, or `None` if it is not Flux's.
 pub(super) fn check(object: &Object) -> Option<Vec<Mismatch>> {
     let group = object.group();
-    if !group.contains("fluxcd") {
+    if !group.contains("flux") {
         return None;
     }
     let wrong = |field: &str, message: String| Some(vec![Mismatch { path: parse_path(field), message, is_unknown: true }]);

@@ -62,6 +62,8 @@ impl Comparison<'_> {
             changes
                 .notes
                 .extend(suspended.iter().map(|id| format!("{} is suspended, so its changes are not applied", title_of(id))));
+            self.add_resumed(&mut changes);
+            self.add_redirection(&mut changes);
             self.add_conflicts(&mut changes);
             changes.images = image_changes(before, after);
         }
@@ -161,6 +163,33 @@ impl Comparison<'_> {
             let objects = if ignored == 1 { "1 object changes".to_owned() } else { format!("{ignored} objects change") };
             changes.notes.push(format!("{objects} only in ignored labels or annotations. To see them, pass --strip ''"));
         }
+    }
+
+    /// The cluster has the objects of the revision that suspended an applier, and that can be older than both.
+    fn add_resumed(&self, changes: &mut ClusterChanges) {
+        for (id, new) in &self.after.appliers {
+            if !new.is_suspended() && self.before.appliers.get(id).is_some_and(|old| old.is_suspended()) {
+                changes.notes.push(format!(
+                    "{} is resumed, so Flux also applies and deletes what changed while it was suspended. To see that, compare with the commit before it was suspended",
+                    new.title()
+                ));
+            }
+        }
+    }
+
+    fn add_redirection(&self, changes: &mut ClusterChanges) {
+        let sides = self.before.cluster.zip(self.after.cluster);
+        changes.not_compared.extend(sides.and_then(|(old, new)| new.sources.redirected_root(&old.sources)).map(|source| {
+            NotCompared {
+                subject: source.replacen('/', " ", 1),
+                problem: "syncs the cluster from another URL or revision".to_owned(),
+                reason: "Flux applies what the new URL and revision contain. Fetch that revision, and compare with it."
+                    .to_owned(),
+                failure: None,
+                objects: 0,
+                inputs: vec!["its spec".to_owned()],
+            }
+        }));
     }
 
     fn add_conflicts(&self, changes: &mut ClusterChanges) {

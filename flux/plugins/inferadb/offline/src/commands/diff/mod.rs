@@ -27,7 +27,7 @@ use crate::clusters::{self, UnbuiltCluster};
 use crate::error::{Error, Result};
 use crate::escape::escape_line;
 use crate::fleet::Cluster;
-use crate::git::git;
+use crate::git::{check_unambiguous, git};
 use crate::network::Detail;
 use crate::output::{print, print_error, print_note, print_warning};
 use crate::schemas::SchemaFolder;
@@ -42,23 +42,25 @@ use side::{Revision, Side};
 
 pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     let builder = FleetBuilder::new(&args.render)?;
-    let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Never, true)?;
+    let releases =
+        releases::renderer(&args.releases, SchemaFolder::of_user(&builder.repository), &builder, RenderReleases::Never, true)?;
     let old_tree = read_revision(&builder.repository, &args.old)?;
     let new_tree = match &args.new {
         Some(revision) => read_revision(&builder.repository, revision)?,
         None => Tree::from_folder(&builder.repository)?,
     };
-    let (old_clusters, new_clusters) = (builder.find_clusters(&old_tree), builder.find_clusters(&new_tree));
+    let (old_clusters, mut new_clusters) = (builder.find_clusters(&old_tree), builder.find_clusters(&new_tree));
     if old_clusters.is_empty() && new_clusters.is_empty() {
         return Err(builder.no_clusters(&new_tree));
     }
+    new_clusters.extend(still_synced(&old_clusters, &new_clusters, &new_tree));
     let (old_clusters, new_clusters) = select(old_clusters, new_clusters, &args.clusters)?;
     let is_selection = !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
     let has_all_clusters = !is_selection || (has_all(&old_tree, &old_clusters) && has_all(&new_tree, &new_clusters));
     let rules = Rules {
         ignored: IgnoredMetadata::new(&args.strip),
         data: DataKinds::read(&old_tree, &new_tree)?,
-        rejections: Rejections::new(&new_tree, args.releases.kube_version.as_deref()),
+        rejections: Rejections::new(&new_tree, SchemaFolder::of_user(&builder.repository), args.releases.kube_version.as_deref()),
         detail: if args.connections { Detail::EachConnection } else { Detail::Summary },
     };
     // A cluster may exist on one side only.
@@ -81,7 +83,9 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     let mut inputs = Inputs::new(&old, &new);
     let mut clusters = Vec::new();
     for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {
-        let comparison = Comparison { before: Side::new(&old, before), after: Side::new(&new, after), rules: &rules };
+        let (before, mut after) = (Side::new(&old, before), Side::new(&new, after));
+        after.remove_pruned_root(&before);
+        let comparison = Comparison { before, after, rules: &rules };
         clusters.push(comparison.run(name, &mut inputs));
     }
     let mut report = Report { clusters, has_all_clusters, not_compared: Vec::new(), notes: Vec::new() };
@@ -97,6 +101,12 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
     } else {
         Status::Success
     })
+}
+
+/// Returns the clusters that the new revision no longer defines, but whose folder exists. Flux keeps applying what is left there.
+fn still_synced(old: &[UnbuiltCluster], new: &[UnbuiltCluster], tree: &Tree) -> Vec<UnbuiltCluster> {
+    let is_defined = |old: &UnbuiltCluster| new.iter().any(|new| new.folder == old.folder || new.name == old.name);
+    old.iter().filter(|old| !is_defined(old) && old.error().is_none() && tree.has_folder(&old.folder)).cloned().collect()
 }
 
 /// Whether a tree has no clusters but these.
@@ -188,6 +198,7 @@ fn pair_clusters<'c>(old: &'c [Cluster], new: &'c [Cluster]) -> Vec<(&'c str, Op
 fn read_revision(repository: &Path, revision: &str) -> Result<Tree> {
     let prefix = git(repository, &["rev-parse", "--show-prefix"], Stdio::null())?;
     let prefix = String::from_utf8_lossy(&prefix).trim_end().trim_end_matches('/').to_owned();
+    check_unambiguous(repository, revision)?;
     let commit = format!("{revision}^{{commit}}");
     let commit = git(repository, &["rev-parse", "--verify", "--end-of-options", &commit], Stdio::null());
     let commit = commit.map_err(|error| match error {

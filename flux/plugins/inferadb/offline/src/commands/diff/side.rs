@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::clusters::FluxInstance;
 use crate::fleet::{Applier, Cluster};
 use crate::object::{Object, ObjectId};
 use crate::sources::{Artifact, Artifacts, SourceOverrides};
@@ -85,6 +86,18 @@ impl<'c> Side<'c> {
             side.objects.entry(side.key_of(applier)).or_insert(root);
         }
         side
+    }
+
+    /// Removes the root from the objects if it applied itself `before` and no longer does, so that it prunes itself. Flux
+    /// Operator protects a root that it takes over.
+    pub(super) fn remove_pruned_root(&mut self, before: &Side<'_>) {
+        if self.objects.values().any(|applied| FluxInstance::installed_by(applied.object).is_some()) {
+            return;
+        }
+        let is_applied = |one: &AppliedObject<'_>| !std::ptr::eq(one.object, &raw const one.applier.object);
+        self.objects.retain(|key, new| {
+            is_applied(new) || new.applier.outcome.is_err() || !before.objects.get(key).is_some_and(is_applied)
+        });
     }
 
     pub(super) fn parent(&self, applier: &Applier) -> Option<&'c Applier> {

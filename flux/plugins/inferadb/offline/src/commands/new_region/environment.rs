@@ -191,7 +191,8 @@ fn check_not_overridden(root: &Path, folder: &str) -> Result<()> {
         let overrides = if file.ends_with(".auto.tfvars") {
             HclFile::read(root, &path)?.body.has_attribute("regions")
         } else if file.ends_with(".auto.tfvars.json") || file == "terraform.tfvars.json" {
-            let text = std::fs::read(root.join(&path)).map_err(|source| Error::Read { path: root.join(&path), source })?;
+            let file = crate::tree::path_on_disk(root, &path)?;
+            let text = std::fs::read(&file).map_err(|source| Error::Read { path: file, source })?;
             serde_json::from_slice::<serde_json::Value>(&text).is_ok_and(|values| values.get("regions").is_some())
         } else {
             false

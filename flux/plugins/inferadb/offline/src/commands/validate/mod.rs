@@ -23,13 +23,14 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         return Ok(Status::Success);
     }
     let builder = FleetBuilder::new(&args.render)?;
-    let tree = Tree::from_folder(&builder.repository)?;
+    let tree = Tree::from_folder(&builder.repository)?.with_contents(&builder.external_values.secret_files);
     let rules = RuleSelection::new(args.strict, &args.skip_rule, &tree)?;
-    let releases = releases::renderer(&args.releases, SchemaFolder::of_user(), &builder, RenderReleases::Never, false)?;
+    let releases =
+        releases::renderer(&args.releases, SchemaFolder::of_user(&builder.repository), &builder, RenderReleases::Never, false)?;
     let mut clusters = builder.build(&tree, &args.clusters, releases.as_ref())?;
     clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
     let settings = Settings::read(&tree, args.releases.kube_version.as_deref())?;
-    let schemas = schemas::find(args, &settings, &clusters)?;
+    let schemas = schemas::find(args, SchemaFolder::of_user(&builder.repository).as_ref(), &settings, &clusters)?;
     let is_built = |one: &UnbuiltCluster| clusters.iter().any(|cluster| cluster.folder == one.folder);
     let is_selection = !args.clusters.is_empty() || !args.render.repository.cluster_folders.is_empty();
     let has_all_clusters =
@@ -41,7 +42,7 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
         tree: &tree,
         schemas: &schemas.clusters,
         has_missing_downloads: schemas.missing.is_some(),
-        charts: &releases::local_charts(&args.releases, SchemaFolder::of_user()),
+        charts: &releases::local_charts(&args.releases, SchemaFolder::of_user(&builder.repository)),
         require_schemas: args.require_schemas,
         settings: &settings,
         external: &builder.external_values.with_settings(&tree)?,
@@ -59,7 +60,8 @@ pub(super) fn run(args: &ValidateArgs) -> Result<Status> {
     }
     print_skipped(&clusters);
     report::warnings(&report).for_each(|warning| print_warning(&warning));
-    print_message(&escape_line(&report::summary(&report, schemas.missing.as_deref())));
+    let turned_off = rules.turned_off(&args.skip_rule);
+    print_message(&escape_line(&report::summary(&report, schemas.missing.as_deref(), &turned_off)));
     if let Some(missing) = schemas.missing.filter(|_| rules.requires_schemas(args.require_schemas)) {
         return Err(Error::Usage(format!("validation is incomplete: {missing}")));
     }

@@ -61,7 +61,7 @@ fn clusters(finding: &Finding) -> String {
 }
 
 /// Summarizes the report in one line, with everything that was not checked.
-pub(super) fn summary(report: &Report, missing_schemas: Option<&str>) -> String {
+pub(super) fn summary(report: &Report, missing_schemas: Option<&str>, turned_off: &[&str]) -> String {
     let mut out = format!(
         "{} checked: {}, {} waived",
         plural(report.objects, "object"),
@@ -70,6 +70,9 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>) -> String 
     );
     if !report.warnings.is_empty() {
         let _ = write!(out, ", {}", plural(report.warnings.len(), "warning"));
+    }
+    if !turned_off.is_empty() {
+        let _ = write!(out, "; `skip-rules` turns off {}", turned_off.join(", "));
     }
     if let Some(missing) = missing_schemas {
         let _ = write!(out, "; {missing}");

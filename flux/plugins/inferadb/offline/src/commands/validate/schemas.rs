@@ -17,15 +17,19 @@ pub(super) struct FleetSchemas {
     pub(super) missing: Option<String>,
 }
 
-pub(super) fn find(args: &ValidateArgs, settings: &Settings, clusters: &[Cluster]) -> Result<FleetSchemas> {
-    let folder = SchemaFolder::of_user();
-    let downloaded = folder.as_ref().filter(|folder| folder.is_downloaded());
+pub(super) fn find(
+    args: &ValidateArgs,
+    folder: Option<&SchemaFolder>,
+    settings: &Settings,
+    clusters: &[Cluster],
+) -> Result<FleetSchemas> {
+    let downloaded = folder.filter(|folder| folder.is_downloaded());
     let mut read: BTreeMap<Locations, Rc<ClusterSchemas>> = BTreeMap::new();
     let (mut schemas, mut missing) = (Vec::new(), BTreeSet::new());
     for cluster in clusters {
         let pins = pins_of(cluster, settings);
         missing.extend(pins.iter().filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin))).map(Pin::title));
-        let locations = folder.as_ref().map(|folder| folder.locations(&pins)).unwrap_or_default();
+        let locations = folder.map(|folder| folder.locations(&pins)).unwrap_or_default();
         if !read.contains_key(&locations) {
             let json = JsonSchemas::new(&args.schema_location, &locations.json_schemas)?;
             let crds = Definitions::read(&[&args.crd_location[..], &locations.crds].concat())?;

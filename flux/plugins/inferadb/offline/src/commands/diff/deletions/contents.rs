@@ -1,7 +1,7 @@
 //! What is deleted together with an object: everything in a Namespace, all objects of a CustomResourceDefinition, and what a
 //! Kustomization, ResourceSet or Helm release has applied. Such objects go even if the change does not touch them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::data::DataLoss;
 use super::pruning::goes_with_applier;
@@ -28,12 +28,19 @@ pub(super) fn add(deletions: &Deletions<'_>, verdicts: &mut Verdicts) {
     let mut deleted: BTreeMap<Key, Certainty> =
         verdicts.iter().filter_map(|(key, verdict)| Some((key.clone(), certainty(&verdict.kind)?))).collect();
     // `pruning` has judged the objects of an applier that is removed from the repository.
-    let is_judged = |key: &Key| is_applier(&key.id.kind) && !after.objects.contains_key(key);
+    let is_judged = |key: &Key| {
+        is_applier(&key.id.kind)
+            && !after.objects.contains_key(key)
+            && !after.appliers.values().any(|applier| applier.parent.is_none() && after.key_of(applier) == *key)
+    };
+    // What is still in the repository, but is not applied again.
+    let mut gone = BTreeSet::new();
     let mut pending: Vec<(Key, Certainty)> =
         deleted.iter().filter(|(key, _)| !is_judged(key)).map(|(key, certainty)| (key.clone(), *certainty)).collect();
     while let Some((key, certainty)) = pending.pop() {
         let Some(container) = before.objects.get(&key).filter(|_| has_contents(&key.id.kind)) else { continue };
         let is_reinstalled = verdicts.get(&key).is_some_and(|verdict| verdict.kind == ChangeKind::Reinstalled);
+        let returns = after.objects.contains_key(&key) && !gone.contains(&key);
         for (inner_key, inner) in &before.objects {
             let is_applied = || inner.applier.object.id() == key.id && before.key_of(inner.applier) == key;
             let goes = if is_applier(&key.id.kind) {
@@ -48,7 +55,7 @@ pub(super) fn add(deletions: &Deletions<'_>, verdicts: &mut Verdicts) {
                 Certainty::Possible if data.loss(inner.object) == DataLoss::None => continue,
                 Certainty::Possible => ChangeKind::DeletedAtRisk,
                 // Without its Namespace or its definition, it cannot be created again.
-                Certainty::Certain if after.objects.contains_key(inner_key) && after.objects.contains_key(&key) => {
+                Certainty::Certain if returns && after.objects.contains_key(inner_key) => {
                     deletions.deletion(*inner, ChangeKind::Recreated)
                 }
                 Certainty::Certain => deletions.deletion(*inner, ChangeKind::Deleted),
@@ -60,6 +67,7 @@ pub(super) fn add(deletions: &Deletions<'_>, verdicts: &mut Verdicts) {
             };
             verdicts.insert(inner_key.clone(), Verdict { kind, cause: Some(cause) });
             deleted.insert(inner_key.clone(), certainty);
+            gone.extend((!returns).then(|| inner_key.clone()));
             pending.push((inner_key.clone(), certainty));
         }
     }

@@ -74,6 +74,9 @@ impl<'r> Inputs<'r> {
                     reader.reason.as_str(),
                     [self.changed_files(pair, Role::Instruction), settings].concat(),
                 ),
+                Unknown::Upgrades => {
+                    ("depends on the state of the cluster", reader.reason.as_str(), self.changed_files(pair, Role::Resource))
+                }
                 Unknown::Variables | Unknown::Nothing => match self.replaced_variables(pair, reader.unknown) {
                     files if files.is_empty() => ("has encrypted files", ENCRYPTED, self.opaque_changes(pair)),
                     files => ("has unknown variables", reader.reason.as_str(), files),

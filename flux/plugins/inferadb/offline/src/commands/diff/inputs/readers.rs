@@ -21,6 +21,8 @@ pub(super) enum Unknown {
     Nothing,
     /// The values of variables from a Secret that is not in the repository.
     Variables,
+    /// What a chart does in an upgrade, a rollback or an uninstall. It is rendered as for an install in an empty cluster.
+    Upgrades,
     /// Remote objects, and what the build does to them.
     RemoteObjects,
     Everything,
@@ -75,6 +77,11 @@ fn reader<'c>(side: &Side<'c>, cluster: &Cluster, object: &'c Object, applier: O
         ),
         Some((applier, _, Some(gap))) if applier.is_complete() => (Unknown::Variables, gap.to_string()),
         Some((_, _, Some(gap))) => (Unknown::RemoteObjects, gap.to_string()),
+        Some(_) if object.is_helm_release() && files.keys().any(|file| depends_on_cluster(&side.revision.tree, file)) => (
+            Unknown::Upgrades,
+            "Charts are rendered as for an install, without `lookup` and hooks for other events. Review the changed files."
+                .to_owned(),
+        ),
         Some(_) => (Unknown::Nothing, String::new()),
     };
     if unknown == Unknown::Everything && !object.is_helm_release() {
@@ -84,6 +91,20 @@ fn reader<'c>(side: &Side<'c>, cluster: &Cluster, object: &'c Object, applier: O
         files.entry(file.clone()).or_insert(Role::Instruction);
     }
     Reader { object, applier, unknown, reason, files }
+}
+
+/// Whether a template can have objects that `helm template` does not show.
+fn depends_on_cluster(tree: &Tree, file: &str) -> bool {
+    static STATE: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        Regex::new(r"\.(IsUpgrade|IsInstall|Release\.Revision)\b|[{(=|-]\s*lookup\s|(if|with|range|not) lookup\s").ok()
+    });
+    let is_hook = |line: &str| {
+        let has = |event: &str| ["pre-", "post-"].iter().any(|when| line.contains(&format!("{when}{event}")));
+        ["upgrade", "delete", "rollback"].into_iter().any(has) && !has("install")
+    };
+    let has_hook = |text: &str| text.contains("helm.sh/hook") && text.to_lowercase().lines().any(is_hook);
+    file.split('/').any(|part| part == "templates")
+        && tree.text(file).is_ok_and(|text| STATE.iter().any(|state| state.is_match(&text)) || has_hook(&text))
 }
 
 /// Returns the files that a Kustomization would read in a cluster, including those of its descendants.

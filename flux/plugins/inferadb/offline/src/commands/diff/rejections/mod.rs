@@ -23,9 +23,9 @@ pub(super) struct Rejections {
 }
 
 impl Rejections {
-    pub(super) fn new(tree: &Tree, kube_version: Option<&str>) -> Self {
+    pub(super) fn new(tree: &Tree, folder: Option<SchemaFolder>, kube_version: Option<&str>) -> Self {
         let settings = Settings::read(tree, kube_version).unwrap_or_default();
-        Rejections { settings, folder: SchemaFolder::of_user(), definitions: RefCell::default() }
+        Rejections { settings, folder, definitions: RefCell::default() }
     }
 
     /// Says why an update is rejected, without values.
