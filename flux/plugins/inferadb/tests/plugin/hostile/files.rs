@@ -135,7 +135,9 @@ fn the_id_of_a_schema_loads_nothing() {
     };
     let schema = format!(r##"{{"$id": "file:{}", "allOf": [{{"$ref": "#"}}]}}"##, machine.path("schema.json").display());
     for schema in [format!(r#"{{"allOf": [{schema}]}}"#), schema] {
-        build(&schema).iter().for_each(|ran| assert_no_canary(ran, &schema));
+        for ran in build(&schema) {
+            assert_no_canary(&ran, &schema);
+        }
     }
     for ran in build(r##"{"$id": "https://example.com/a.json", "$ref": "#/$defs/a", "$defs": {"a": {"$id": "b.json"}}}"##) {
         assert!(ran.out.contains("name: plain"), "{ran:?}");

@@ -126,3 +126,18 @@ fn groups_that_flux_does_not_have_are_findings_unless_the_summary_says_otherwise
     let ran = repo.run(&["validate"]);
     assert!(ran.err.contains("; `skip-rules` turns off schema"), "{ran:?}");
 }
+
+#[test]
+#[ignore = "needs kustomize"]
+fn says_what_flux_drops_and_which_submodules_are_not_read() {
+    let source = "{apiVersion: source.toolkit.fluxcd.io/v1, kind: GitRepository, metadata: {name: flux-system, namespace: flux-system}, spec: {interval: 1h, url: 'https://example.com/a', recurseSubmodules: true}}";
+    let root = crate::repo::APPS.replace("name: apps", "name: flux-system").replace("./apps", "./clusters/one");
+    let repo = crate::repo::Repo::new(&[
+        ("clusters/one/flux-system/gotk-sync.yaml", &format!("{source}\n---\n{root}")),
+        ("clusters/one/apps.yaml", &crate::repo::APPS.replace("toolkit.fluxcd.io/v1", "config.k8s.io/v1beta1")),
+        (".gitmodules", "[submodule \"team\"]\n\tpath = clusters/one/team\n"),
+    ]);
+    let ran = repo.run(&["validate", "--not-checked"]);
+    let parts = ["clusters/one/apps.yaml:1: kustomization: ", "the submodule `clusters/one/team` are not read"];
+    assert!(ran.code == 1 && parts.iter().all(|part| ran.out.contains(part)), "{ran:?}");
+}
