@@ -4,7 +4,7 @@ use async_trait::async_trait;
 
 use crate::{
     AnchorApi, BackupApi, CloudRegion, ClusterApi, DiskImageApi, GroupApi, IntegrationApi, MachineApi, ObjectApi, RegionApi,
-    Result, TokenIssuerApi,
+    Result, SecretApi, TokenIssuerApi,
 };
 
 /// A client for one cloud account, bound to one [`CloudRegion`].
@@ -26,6 +26,7 @@ pub trait Cloud:
     + DiskImageApi
     + BackupApi
     + ObjectApi
+    + SecretApi
 {
     /// Returns the cloud region of this client.
     fn cloud_region(&self) -> &CloudRegion;

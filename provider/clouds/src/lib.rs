@@ -26,6 +26,7 @@ mod machine;
 mod objects;
 pub mod poll;
 mod region;
+mod secrets;
 pub mod shared_read;
 pub mod tags;
 mod token_issuer;
@@ -52,8 +53,9 @@ pub use machine::{
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use region::{
-    DnsSpec, DnsState, ExistingNetwork, Failover, HealthCheckSpec, IngressState, NetworkCheck, NetworkProblem, NetworkSpec,
+    DnsSpec, DnsState, DnsZone, ExistingNetwork, Failover, HealthCheckSpec, IngressState, NetworkCheck, NetworkProblem, NetworkSpec,
     RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
 };
+pub use secrets::{SecretApi, StoredSecret};
 pub use tags::PREFIX as TAG_PREFIX;
 pub use token_issuer::{DISCOVERY, KEYS, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, issuer_documents};

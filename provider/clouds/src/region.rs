@@ -43,6 +43,11 @@ pub trait RegionApi: Send + Sync {
     /// Fails with [`crate::Error::NotFound`] if the account has no such DNS zone.
     async fn check_dns_zone(&self, zone: &str) -> Result<()>;
 
+    /// Returns a DNS zone. Fails with [`Error::NotFound`] if the account has no such zone.
+    async fn dns_zone(&self, zone: &str) -> Result<DnsZone> {
+        Err(Error::Unsupported { feature: format!("DNS zone `{zone}`"), message: "this cloud has no DNS service".to_owned() })
+    }
+
     /// Creates or updates a region.
     async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState>;
 
@@ -51,6 +56,15 @@ pub trait RegionApi: Send + Sync {
 
     /// Deletes a region. Its clusters and backup stores must be deleted first.
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()>;
+}
+
+/// A public DNS zone of the account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DnsZone {
+    /// The cloud's ID.
+    pub id: String,
+    /// The servers to which the parent zone must delegate it.
+    pub name_servers: Vec<String>,
 }
 
 /// How the machines of a region reach the internet, and are reached.

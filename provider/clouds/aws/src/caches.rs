@@ -81,7 +81,7 @@ impl Caches {
                 self.oidc_providers.invalidate();
                 self.instance_profiles.invalidate();
             }
-            Api::Ebs | Api::Route53 | Api::S3 | Api::ServiceQuotas | Api::Sts => {}
+            Api::Ebs | Api::Route53 | Api::S3 | Api::SecretsManager | Api::ServiceQuotas | Api::Sts => {}
         }
     }
 }

@@ -12,6 +12,7 @@ pub(crate) enum Api {
     Iam,
     Route53,
     S3,
+    SecretsManager,
     ServiceQuotas,
     Sts,
 }
@@ -26,6 +27,7 @@ pub(crate) struct ConcurrencyLimits {
     iam: Semaphore,
     route53: Semaphore,
     s3: Semaphore,
+    secrets_manager: Semaphore,
     service_quotas: Semaphore,
     sts: Semaphore,
 }
@@ -40,6 +42,7 @@ impl ConcurrencyLimits {
             iam: Semaphore::new(4),
             route53: Semaphore::new(4),
             s3: Semaphore::new(16),
+            secrets_manager: Semaphore::new(4),
             service_quotas: Semaphore::new(2),
             sts: Semaphore::new(2),
         }
@@ -54,6 +57,7 @@ impl ConcurrencyLimits {
             Api::Iam => &self.iam,
             Api::Route53 => &self.route53,
             Api::S3 => &self.s3,
+            Api::SecretsManager => &self.secrets_manager,
             Api::ServiceQuotas => &self.service_quotas,
             Api::Sts => &self.sts,
         }

@@ -36,6 +36,7 @@ mod objects;
 mod region;
 mod s3_endpoint;
 mod sdk;
+mod secrets;
 mod security_group;
 mod tags;
 mod token_issuer;
@@ -125,6 +126,10 @@ impl RegionApi for Aws {
 
     async fn check_dns_zone(&self, zone: &str) -> Result<()> {
         region::hosted_zone(self, zone).await.map(drop)
+    }
+
+    async fn dns_zone(&self, zone: &str) -> Result<clouds::DnsZone> {
+        region::dns_zone(self, zone).await
     }
 
     async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {

@@ -36,6 +36,7 @@ pub(crate) struct SdkClients {
     pub(crate) iam: aws_sdk_iam::Client,
     pub(crate) route53: aws_sdk_route53::Client,
     pub(crate) s3: aws_sdk_s3::Client,
+    pub(crate) secrets_manager: aws_sdk_secretsmanager::Client,
     pub(crate) service_quotas: aws_sdk_servicequotas::Client,
     pub(crate) sts: aws_sdk_sts::Client,
     s3_config: aws_sdk_s3::Config,
@@ -74,6 +75,7 @@ impl SdkClients {
             iam: client!(aws_sdk_iam, &config, settings.endpoint("iam")),
             route53: client!(aws_sdk_route53, &config, settings.endpoint("route53")),
             s3: aws_sdk_s3::Client::from_conf(s3_config.clone()),
+            secrets_manager: client!(aws_sdk_secretsmanager, &config, settings.endpoint("secretsmanager")),
             service_quotas: client!(aws_sdk_servicequotas, &config, settings.endpoint("servicequotas")),
             sts: client!(aws_sdk_sts, &config, settings.endpoint("sts")),
             s3_config,
@@ -99,6 +101,7 @@ const ENDPOINT_VARIABLES: &[&str] = &[
     "AWS_ENDPOINT_URL_IAM",
     "AWS_ENDPOINT_URL_ROUTE_53",
     "AWS_ENDPOINT_URL_S3",
+    "AWS_ENDPOINT_URL_SECRETS_MANAGER",
     "AWS_ENDPOINT_URL_SERVICE_QUOTAS",
     "AWS_ENDPOINT_URL_STS",
 ];

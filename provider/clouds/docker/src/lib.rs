@@ -209,6 +209,8 @@ impl IntegrationApi for Docker {}
 
 impl TokenIssuerApi for Docker {}
 
+impl clouds::SecretApi for Docker {}
+
 #[async_trait]
 impl ObjectApi for Docker {
     async fn bucket(&self, name: &str) -> Result<Box<dyn Bucket>> {

@@ -1,6 +1,6 @@
 //! Lookup of Route 53 hosted zones.
 
-use clouds::{Error, Result};
+use clouds::{DnsZone, Error, Result};
 
 use crate::call::Api;
 use crate::client::Aws;
@@ -45,4 +45,14 @@ pub(crate) async fn hosted_zone(aws: &Aws, zone: &str) -> Result<String> {
 /// Returns the ID without its path: `Z123` for `/hostedzone/Z123`.
 pub(crate) fn id_of(id: &str) -> &str {
     id.rsplit('/').next().unwrap_or(id)
+}
+
+/// Returns the public hosted zone with this name.
+pub(crate) async fn dns_zone(aws: &Aws, zone: &str) -> Result<DnsZone> {
+    let (client, id) = (&aws.clients().route53, hosted_zone(aws, zone).await?);
+    let answer = aws
+        .call(Api::Route53, "route53:GetHostedZone", format!("zone `{zone}`"))
+        .send(|| client.get_hosted_zone().id(&id).send())
+        .await?;
+    Ok(DnsZone { id, name_servers: answer.delegation_set.map(|set| set.name_servers).unwrap_or_default() })
 }

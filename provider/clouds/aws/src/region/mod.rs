@@ -30,7 +30,7 @@ use self::ingress::{PORTS, balancer_name, target_group_names};
 use self::state::describe;
 pub(crate) use self::{
     existing::{check, free_subnet_addresses},
-    hosted_zone::hosted_zone,
+    hosted_zone::{dns_zone, hosted_zone},
     nat::free_addresses,
     network::zones,
     state::read,

@@ -5,6 +5,7 @@ mod builds;
 mod charts;
 mod dependencies;
 mod findings;
+mod generated_files;
 mod kustomization_files;
 mod network_policies;
 mod ownership;

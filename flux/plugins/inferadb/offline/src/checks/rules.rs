@@ -4,7 +4,7 @@
 
 use super::references::ReferenceType;
 use super::{
-    Checker, Violation, builds, charts, dependencies, kustomization_files, network_policies, ownership, references, schemas,
+    Checker, Violation, builds, charts, dependencies, generated_files, kustomization_files, network_policies, ownership, references, schemas,
     variables, versions, waivers,
 };
 
@@ -182,6 +182,12 @@ pub(crate) static RULES: &[Rule] = &[
         requirement: "Schemas are valid. With `--strict`, every kind has one. With `--require-schemas`, every CEL rule can be evaluated too",
         is_strict: false,
         check: schemas::find_missing_schemas,
+    },
+    Rule {
+        id: "generated",
+        requirement: "Files that `flux inferadb init` generates match `environments/ENVIRONMENT.yaml`",
+        is_strict: false,
+        check: generated_files::find_stale,
     },
     // Last, as it checks the waivers that other rules used.
     Rule {

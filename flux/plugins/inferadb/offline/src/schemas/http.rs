@@ -25,13 +25,13 @@ pub(crate) struct Client {
     mirrors: Vec<(String, String)>,
 }
 
-struct Response {
+pub(crate) struct Response {
     /// After redirects.
     url: String,
-    status: u16,
+    pub(crate) status: u16,
     /// The header `WWW-Authenticate`.
     challenge: String,
-    body: Vec<u8>,
+    pub(crate) body: Vec<u8>,
 }
 
 impl Client {
@@ -68,7 +68,12 @@ impl Client {
     /// Downloads one of the media types in `accept`. If a registry asks for a token, requests an anonymous one.
     pub(super) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
         let url = self.mirrored(url);
-        let mut response = self.send(&url, accept, None)?;
+        body(&url, self.send_anonymously(&url, accept)?)
+    }
+
+    /// Returns the response with any status, after it has requested an anonymous token if necessary.
+    pub(crate) fn send_anonymously(&self, url: &str, accept: &str) -> Result<Response> {
+        let mut response = self.send(url, accept, None)?;
         if response.status == 401
             && let Some(token_url) = token_url(&response.challenge)
         {
@@ -77,9 +82,9 @@ impl Client {
             let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
             let token = answer["token"].as_str().or(answer["access_token"].as_str());
             let token = token.ok_or_else(|| failed(&token_url, "the answer contains no token"))?;
-            response = self.send(&response.url, accept, Some(token))?;
+            response = self.send(&response.url, accept, Some(&format!("Bearer {token}")))?;
         }
-        body(&url, response)
+        Ok(response)
     }
 
     fn mirrored(&self, url: &str) -> String {
@@ -87,14 +92,14 @@ impl Client {
         mirrors.find_map(|(from, to)| Some(format!("{to}{}", url.strip_prefix(from)?))).unwrap_or_else(|| url.to_owned())
     }
 
-    fn send(&self, url: &str, accept: &str, token: Option<&str>) -> Result<Response> {
-        let mut result = self.send_once(url, accept, token);
+    pub(crate) fn send(&self, url: &str, accept: &str, authorization: Option<&str>) -> Result<Response> {
+        let mut result = self.send_once(url, accept, authorization);
         for pause in RETRIES {
             match &result {
                 Ok(Response { status: 429 | 500.., .. }) | Err(ureq::Error::Io(_)) => std::thread::sleep(pause),
                 _ => break,
             }
-            result = self.send_once(url, accept, token);
+            result = self.send_once(url, accept, authorization);
         }
         result.map_err(|error| match error {
             ureq::Error::RequireHttpsOnly(_) => failed(url, "the server redirects from HTTPS to HTTP"),
@@ -113,10 +118,10 @@ impl Client {
         })
     }
 
-    fn send_once(&self, url: &str, accept: &str, token: Option<&str>) -> std::result::Result<Response, ureq::Error> {
+    fn send_once(&self, url: &str, accept: &str, authorization: Option<&str>) -> std::result::Result<Response, ureq::Error> {
         let mut request = self.agent.get(url).header("accept", accept);
-        if let Some(token) = token {
-            request = request.header("authorization", format!("Bearer {token}"));
+        if let Some(authorization) = authorization {
+            request = request.header("authorization", authorization);
         }
         let mut response = request.config().https_only(url.starts_with("https://")).build().call()?;
         let challenge = response.headers().get("www-authenticate").and_then(|value| value.to_str().ok());

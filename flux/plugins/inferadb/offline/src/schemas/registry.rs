@@ -67,7 +67,7 @@ fn from_oci(client: &Client, repository: &str, version: &str, digest: Option<&st
     verified(&url, client.get(&url)?, digest)
 }
 
-fn api_url(repository: &str) -> Option<String> {
+pub(crate) fn api_url(repository: &str) -> Option<String> {
     let (scheme, rest) = repository.split_once("://")?;
     let (host, path) = rest.split_once('/')?;
     let host = if host == "docker.io" { "registry-1.docker.io" } else { host };

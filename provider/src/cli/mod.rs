@@ -1,5 +1,8 @@
 //! Commands for people. Without arguments, the program is a Terraform provider.
 
+mod account;
+mod secrets;
+
 use std::fs::Permissions;
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
@@ -8,6 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use clouds::CloudRegion;
 use talos::credentials::{ADMIN_GROUP, ADMIN_ROLE, expiry};
 use tf_provider::{Diagnostic, Diagnostics, Value};
 use time::format_description::well_known::Rfc3339;
@@ -15,6 +19,7 @@ use zeroize::Zeroizing;
 
 use crate::cloud_settings::{CloudSettings, Connectors};
 use crate::credentials::{Issuer, check_role, parse_ttl};
+use crate::diagnostics::read_error;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
@@ -37,6 +42,8 @@ struct Cli {
 enum Command {
     Kubeconfig(KubeconfigArgs),
     Talosconfig(TalosconfigArgs),
+    Account(account::AccountArgs),
+    Secrets(secrets::SecretsArgs),
 }
 
 /// Print a short-lived kubeconfig for a cluster.
@@ -95,6 +102,11 @@ fn cluster_id(text: &str) -> Result<String, String> {
     MemberId::from_import(text).map(|id| id.to_string()).map_err(|error| error.to_string())
 }
 
+fn cloud_region(text: &str) -> Result<CloudRegion, String> {
+    let (cloud, region) = text.split_once('/').ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
+    Ok(CloudRegion { provider_type: cloud.parse()?, provider_region: region.to_owned() })
+}
+
 fn role(text: &str) -> Result<String, String> {
     check_role(text).map(|()| text.to_owned())
 }
@@ -114,11 +126,7 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
             return if error.use_stderr() { ExitCode::from(2) } else { ExitCode::SUCCESS };
         }
     };
-    let (Command::Kubeconfig(KubeconfigArgs { common, .. }) | Command::Talosconfig(TalosconfigArgs { common, .. })) =
-        &cli.command;
-    let issued =
-        tokio::time::timeout(TIMEOUT, Box::pin(issue(connectors, &cli.command, common))).await.unwrap_or_else(|_| Err(timeout()));
-    match issued.and_then(|config| write(&config, common.output.as_deref()).map_err(Into::into)) {
+    match tokio::time::timeout(TIMEOUT, Box::pin(execute(connectors, &cli.command))).await.unwrap_or_else(|_| Err(timeout())) {
         Ok(()) => ExitCode::SUCCESS,
         Err(errors) => {
             for error in errors {
@@ -129,14 +137,26 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
     }
 }
 
-async fn issue(connectors: Connectors, command: &Command, common: &CommonArgs) -> Result<Zeroizing<String>, Diagnostics> {
+async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
     let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null)?;
     let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
-    let issuer = Issuer::open(&provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-    match command {
-        Command::Kubeconfig(args) => Ok(issuer.kubernetes(&args.groups, common.ttl)?.kubeconfig),
-        Command::Talosconfig(args) => issuer.talosconfig(&args.roles, common.ttl),
-    }
+    let (text, file) = match command {
+        Command::Kubeconfig(KubeconfigArgs { common, groups }) => {
+            let issuer = Issuer::open(&provider, &common.cluster_id, "`CLUSTER_ID`").await?;
+            (issuer.kubernetes(groups, common.ttl)?.kubeconfig, common.output.as_deref())
+        }
+        Command::Talosconfig(TalosconfigArgs { common, roles }) => {
+            let issuer = Issuer::open(&provider, &common.cluster_id, "`CLUSTER_ID`").await?;
+            (issuer.talosconfig(roles, common.ttl)?, common.output.as_deref())
+        }
+        Command::Account(args) => {
+            let cloud = provider.connection(&args.cloud_region).await?.cloud;
+            let account = account::describe(&*cloud, args).await.map_err(|error| read_error("Cannot read the account", &error))?;
+            (Zeroizing::new(format!("{account:#}\n")), None)
+        }
+        Command::Secrets(args) => (secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?, None),
+    };
+    Ok(write(&text, file)?)
 }
 
 fn timeout() -> Diagnostics {
@@ -144,12 +164,12 @@ fn timeout() -> Diagnostics {
     Diagnostic::error("Timeout").detail(detail).into()
 }
 
-/// Writes the credentials to standard output, or replaces a file.
+/// Writes to standard output, or replaces a file with credentials.
 fn write(config: &str, output: Option<&Path>) -> Result<(), Diagnostic> {
     let Some(path) = output else {
         let mut stdout = io::stdout().lock();
         let result = stdout.write_all(config.as_bytes()).and_then(|()| stdout.flush());
-        return result.map_err(|error| Diagnostic::error("Cannot write the credentials").detail(format!("{error}.")));
+        return result.map_err(|error| Diagnostic::error("Cannot write the output").detail(format!("{error}.")));
     };
     let failed = |error: &io::Error| Diagnostic::error(format!("Cannot write `{}`", path.display())).detail(format!("{error}."));
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));

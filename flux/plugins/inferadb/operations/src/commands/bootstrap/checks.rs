@@ -1,0 +1,133 @@
+//! Everything that can be checked before anything costs money. Each phase that runs adds its own checks.
+
+use inferadb_offline::remote;
+
+use super::git::{self, Git};
+use super::secrets::{self, Secrets};
+use super::{Phase, Run, delegation, flux};
+use crate::deployment::{Account, blocking};
+use crate::error::{Error, Result};
+use crate::fleet::Cluster;
+use crate::kubernetes::{Kubernetes, kinds};
+use crate::process::{Program, find_on_path};
+use crate::progress::Step;
+
+/// What the checks have found out.
+pub(super) struct Checked {
+    /// In the cloud region of the first cluster.
+    pub(super) account: Account,
+    pub(super) git: Git,
+    pub(super) secrets: Secrets,
+    /// The clusters in which Flux is not installed yet.
+    pub(super) without_flux: Vec<String>,
+}
+
+pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
+    let deployment = run.deployment;
+    let is_drill = |cluster: &&&Cluster| !deployment.environment.regions().contains_key(&cluster.region);
+    if let Some(cluster) = run.clusters.iter().find(is_drill).filter(|_| run.includes(Phase::Infrastructure)) {
+        return Err(Error::new(format!("`{}` is not in `regions` of {}", cluster.region, deployment.name()))
+            .next(format!("Add it to `{}/terraform.tfvars`.", deployment.environment.terraform_folder())));
+    }
+    tools(run).await?;
+
+    let step = Step::start("Checking the account");
+    deployment.check_credentials(run.first_cluster()?).await?;
+    let (mut accounts, mut without_flux) = (Vec::new(), Vec::new());
+    for cluster in &run.clusters {
+        let account = deployment.account(cluster).await?;
+        let exists = account.resources.iter().any(|resource| resource.kind == "cluster" && resource.name == cluster.name);
+        if !exists && run.includes(Phase::Infrastructure) {
+            quotas(cluster, &account)?;
+        }
+        if run.includes(Phase::Flux) && !(exists && has_flux(run, cluster).await?) {
+            without_flux.push(cluster.name.clone());
+        }
+        accounts.push(account);
+    }
+    let account = accounts.into_iter().next().ok_or_else(|| Error::new("no cluster is selected"))?;
+    step.finish(if deployment.is_on_docker() {
+        "Docker is running".to_owned()
+    } else {
+        format!("AWS account {}{}", account.id, if run.includes(Phase::Infrastructure) { ", with enough vCPUs" } else { "" })
+    });
+
+    if let (Some(domain), Some(zone), true) = (deployment.values.text("domain"), &account.zone, run.includes(Phase::Infrastructure)) {
+        delegation::check(run, domain, zone).await?;
+    }
+    let git = git::check(run, !without_flux.is_empty()).await?;
+    // Dev's database and controllers are useful without the services.
+    if run.includes(Phase::Ready) && !deployment.is_on_docker() {
+        images(run).await?;
+    }
+    Ok(Checked { account, git, secrets: secrets::prepare(run).await?, without_flux })
+}
+
+async fn tools(run: &Run<'_>) -> Result<()> {
+    const HELM: &str = "Install Helm 4: https://helm.sh/docs/intro/install/";
+    let (tool, is_on_docker) = (&run.deployment.tool, run.deployment.is_on_docker());
+    let mut found = format!("{} {}", tool.name, tool.version);
+    let needs_flux = run.includes(Phase::Flux);
+    for (program, is_needed, next) in [
+        ("git", true, "Install Git: https://git-scm.com/downloads"),
+        ("helm", needs_flux, HELM),
+        ("docker", needs_flux && is_on_docker, "Install the Docker CLI: https://docs.docker.com/get-started/get-docker/"),
+        ("flux", needs_flux && is_on_docker, "Install the Flux CLI: https://fluxcd.io/flux/installation/"),
+    ] {
+        if is_needed && find_on_path(program).is_none() {
+            return Err(Error::new(format!("cannot find `{program}`")).next(next));
+        }
+    }
+    if needs_flux {
+        let version = Program::new("helm").args(["version", "--short"]).output().await?;
+        let version = version.expose().trim().trim_start_matches('v').split('+').next().unwrap_or_default();
+        if version.split('.').next().and_then(|major| major.parse::<u32>().ok()).is_none_or(|major| major < 4) {
+            return Err(Error::new(format!("Helm {version} is too old")).next(HELM));
+        }
+        found = format!("{found} and Helm {version}");
+        flux::age_key().await?;
+    }
+    Step::done(found);
+    Ok(())
+}
+
+fn quotas(cluster: &Cluster, account: &Account) -> Result<()> {
+    let Some(quota) = account.quotas.iter().find(|quota| quota.used.saturating_add(quota.needed) > quota.limit) else {
+        return Ok(());
+    };
+    let region = &cluster.provider_region;
+    Err(Error::new(format!(
+        "{} needs {} vCPUs, but the account uses {} of {} in {region}",
+        cluster.name, quota.needed, quota.used, quota.limit
+    ))
+    .next(format!(
+        "Increase the quota \"{}\" to at least {}: https://{region}.console.aws.amazon.com/servicequotas/home/services/ec2/quotas",
+        quota.name,
+        quota.used.saturating_add(quota.needed)
+    )))
+}
+
+/// A cluster that is not complete yet does not answer. It has no Flux either.
+async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
+    let Ok(kubernetes) = Kubernetes::connect(&run.deployment.provider, cluster).await else { return Ok(false) };
+    let Ok(Some(instance)) = kubernetes.get(kinds::FLUX_INSTANCE, Some(flux::NAMESPACE), "flux").await else { return Ok(false) };
+    flux::check_synced_path(run, cluster, &instance)?;
+    Ok(true)
+}
+
+async fn images(run: &Run<'_>) -> Result<()> {
+    let deployment = run.deployment;
+    let step = Step::start("Checking the images");
+    for image in deployment.environment.images(&deployment.values)? {
+        let reference = format!("{}:{}", image.name, image.tag);
+        if !blocking(move || Ok(remote::is_public_image(&image.name, &image.tag)?)).await? {
+            return Err(Error::new(format!("the image {reference} does not exist or is not public")).next(format!(
+                "Push it as docs/images.md describes, or run `flux inferadb init {} --image-tag {}=TAG`.",
+                deployment.name(),
+                image.service
+            )));
+        }
+    }
+    step.finish(format!("Images in {}", deployment.values.text("image_repository").unwrap_or_default()));
+    Ok(())
+}

@@ -1,0 +1,198 @@
+//! `flux inferadb bootstrap`.
+//!
+//! `checks` and `infrastructure::plan` change nothing in the cloud. After the question, the phases run in the order of [`Phase`].
+//! Each looks at what exists before it acts, so there is no progress to store, and a second run changes nothing.
+
+mod checks;
+mod delegation;
+mod flux;
+mod git;
+mod infrastructure;
+mod readiness;
+mod secrets;
+mod summary;
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+use inferadb_offline::Status;
+use inferadb_offline::output::{print_error, print_message};
+
+use crate::deployment::Deployment;
+use crate::error::{Error, Result};
+use crate::fleet::{Cluster, RepositoryArgs};
+use crate::kubernetes::Kubernetes;
+use crate::output::OutputArgs;
+use crate::progress::{Poll, Step, wait_until};
+use crate::smoke::{self, Target, TargetArgs};
+use crate::{duration, prompt};
+use summary::{Outcome, Summary};
+
+/// How long DNS and the load balancer may need once Flux is ready.
+const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
+
+/// Create an environment, from an empty account to a cluster that serves InferaDB.
+///
+/// First checks the tools, credentials, quotas, Git token, images and DNS delegation. Then shows the plan with its monthly cost,
+/// and asks. If the command is interrupted, run it again: it resumes. It never overwrites a secret.
+///
+/// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD` for Flux' read-only token,
+/// `GIT_USERNAME`, and `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `SOPS_AGE_KEY_FILE` gives the cluster an age key.
+/// `TF_BIN` selects Terraform or OpenTofu.
+///
+/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you cancel, 3 if it cannot reach a
+/// server.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Create the trial
+  flux inferadb bootstrap trial
+
+  # Only check, and show the plan
+  flux inferadb bootstrap production --dry-run
+
+  # Create one region of production, in CI
+  GIT_PASSWORD=$TOKEN flux inferadb bootstrap production nyc1 --yes --output json
+
+  # Replace the Git token of a cluster
+  GIT_PASSWORD=$NEW_TOKEN flux inferadb bootstrap staging nyc1 --only flux")]
+pub struct BootstrapArgs {
+    /// Environment to create, such as `trial`
+    #[arg(value_name = "ENVIRONMENT")]
+    environment: String,
+    /// Region to create [default: all]
+    #[arg(value_name = "REGION")]
+    region: Option<String>,
+    /// Do not ask. A plan that deletes or replaces resources is then refused
+    #[arg(long, short)]
+    yes: bool,
+    /// Stop after the checks and the plan
+    #[arg(long, conflicts_with = "yes")]
+    dry_run: bool,
+    /// Stop after this phase
+    #[arg(long, value_enum, value_name = "PHASE")]
+    until: Option<Phase>,
+    /// Run only this phase
+    #[arg(long, value_enum, value_name = "PHASE", conflicts_with = "until")]
+    only: Option<Phase>,
+    /// How long to wait for the DNS delegation, and for each Kustomization
+    #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse)]
+    timeout: Duration,
+    /// DNS server with which to check the delegation [default: the first in /etc/resolv.conf]
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    resolver: Option<SocketAddr>,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+    #[command(flatten)]
+    target: TargetArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+enum Phase {
+    /// The state bucket and the DNS zone
+    Account,
+    /// The secrets that do not exist yet
+    Secrets,
+    /// Networks, clusters, roles and buckets
+    Infrastructure,
+    /// Flux, with its Git token
+    Flux,
+    /// Wait for each Kustomization
+    Ready,
+    /// The smoke test
+    Smoke,
+}
+
+/// What all phases work on.
+struct Run<'a> {
+    args: &'a BootstrapArgs,
+    deployment: &'a Deployment,
+    /// The selected clusters, the active one first.
+    clusters: Vec<&'a Cluster>,
+}
+
+impl Run<'_> {
+    fn includes(&self, phase: Phase) -> bool {
+        self.args.only.is_none_or(|only| only == phase) && self.args.until.is_none_or(|last| phase <= last)
+    }
+
+    fn first_cluster(&self) -> Result<&Cluster> {
+        let name = self.deployment.name();
+        self.clusters.first().copied().ok_or_else(|| Error::new(format!("{name} has no regions")).next("Add one to `regions`."))
+    }
+}
+
+pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
+    let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
+    let clusters = match &args.region {
+        Some(region) => vec![deployment.cluster(region)?],
+        None => deployment.clusters()?,
+    };
+    let run = Run { args, deployment: &deployment, clusters };
+    let checked = Box::pin(checks::run(&run)).await?;
+    let plans = Box::pin(infrastructure::plan(&run, &checked.account)).await?;
+    let summary = Summary::new(&run, &checked, &plans)?;
+    if args.dry_run {
+        args.output.print(&summary)?;
+        return Ok(Status::Success);
+    }
+    if summary.has_changes() {
+        print_message(&format!("\n{}", crate::output::Report::text(&summary)));
+        approve(&summary, args.yes).await?;
+    }
+
+    let mut outcome = Outcome::new(summary);
+    if let Some(plan) = plans.account {
+        Box::pin(infrastructure::apply_account(&run, plan)).await?;
+    }
+    if run.includes(Phase::Secrets) {
+        checked.secrets.store().await?;
+    }
+    if run.includes(Phase::Infrastructure) {
+        Box::pin(infrastructure::apply(&run, plans.infrastructure)).await?;
+    }
+    for cluster in &run.clusters {
+        if run.includes(Phase::Flux) || run.includes(Phase::Ready) {
+            let kubernetes = Kubernetes::connect(&deployment.provider, cluster).await?;
+            if run.includes(Phase::Flux) {
+                Box::pin(flux::install(&run, cluster, &kubernetes, &checked.git)).await?;
+            }
+            if run.includes(Phase::Ready) {
+                Box::pin(readiness::wait(&run, cluster, &kubernetes, &checked)).await?;
+            }
+        }
+        // A standby serves no requests.
+        if run.includes(Phase::Smoke) && !cluster.is_standby() {
+            outcome.smoke.push(Box::pin(smoke_test(&run, cluster)).await?);
+        }
+    }
+    args.output.print(&outcome)?;
+    let Some(failure) = outcome.smoke.iter().find_map(smoke::Outcome::failure) else { return Ok(Status::Success) };
+    print_error(failure.problem());
+    Ok(Status::Findings)
+}
+
+async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
+    if is_approved && !summary.deletions().is_empty() {
+        return Err(Error::new("the plan deletes or replaces resources").next("Nothing was changed. Run it without `--yes`."));
+    }
+    prompt::confirm("Apply this plan?", is_approved).await
+}
+
+/// Repeats the test until it passes, and returns the last result.
+async fn smoke_test(run: &Run<'_>, cluster: &Cluster) -> Result<smoke::Outcome> {
+    let step = Step::start(format!("Testing {}", cluster.name));
+    let target = Target::of(cluster, &run.args.target).await?;
+    let (started, timeout) = (std::time::Instant::now(), SMOKE_TIMEOUT.min(run.args.timeout));
+    // The deadline is checked between attempts, so that each one deletes its user.
+    let outcome = wait_until(&step, timeout + SMOKE_TIMEOUT, async || {
+        let outcome = smoke::run(&target, &step).await?;
+        Ok(match outcome.failure() {
+            Some(failure) if started.elapsed() < timeout => Poll::Pending(failure.problem().to_owned()),
+            _ => Poll::Done(outcome),
+        })
+    });
+    outcome.await
+}

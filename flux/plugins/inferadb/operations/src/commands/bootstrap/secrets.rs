@@ -1,0 +1,126 @@
+//! The phase `secrets`. Values are collected before the question, and only stored for keys that do not exist.
+
+use super::{Phase, Run};
+use crate::error::{Error, Result};
+use crate::fleet::Cluster;
+use crate::progress::Step;
+use crate::prompt;
+use crate::secret_store::catalog::{self, Entry, SECRETS};
+use crate::secret_store::{Properties, SecretStore};
+
+/// The secrets of an environment.
+#[derive(Default)]
+pub(super) struct Secrets {
+    store: Option<SecretStore>,
+    existing: Vec<&'static str>,
+    new: Vec<(&'static str, Properties)>,
+    /// Optional keys without a value. The Kustomization `operations` is not ready without them.
+    pub(super) left_out: Vec<&'static str>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Need {
+    Required,
+    Optional,
+    Unused,
+}
+
+/// Finds the missing keys, and gets their values.
+pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
+    let deployment = run.deployment;
+    if deployment.is_on_docker() || !(run.includes(Phase::Secrets) || run.includes(Phase::Ready)) {
+        return Ok(Secrets::default());
+    }
+    let store = SecretStore::new(&deployment.provider, &deployment.fleet, deployment.name())?;
+    let mut secrets = Secrets::default();
+    for entry in SECRETS {
+        let need = need(run, entry.key)?;
+        if need == Need::Unused {
+            continue;
+        }
+        let asked = if entry.key == "control" && deployment.values.text("domain").is_none() { &[] } else { entry.asked };
+        if let Some(stored) = store.get(entry.key).await? {
+            if let Some(missing) = entry.generated.iter().chain(asked).find(|property| !stored.contains_key(**property)) {
+                return Err(Error::new(format!("the secret `{}` has no `{missing}`", store.name(entry.key)))
+                    .next("Add it in AWS Secrets Manager. This command never changes an existing secret."));
+            }
+            secrets.existing.push(entry.key);
+        } else if run.includes(Phase::Secrets)
+            && let Some(properties) = collect(run, &store, entry, asked, need).await?
+        {
+            secrets.new.push((entry.key, properties));
+        } else if need == Need::Optional {
+            secrets.left_out.push(entry.key);
+        }
+    }
+    Ok(Secrets { store: Some(store), ..secrets })
+}
+
+fn need(run: &Run<'_>, key: &str) -> Result<Need> {
+    let (environment, values) = (&run.deployment.environment, &run.deployment.values);
+    let (need, is_used) = match key {
+        "tailscale-router" => (Need::Required, values.has_tailscale(environment)),
+        "fdb-dr" => (Need::Required, run.deployment.clusters()?.into_iter().any(Cluster::is_standby)),
+        "tailscale" => (Need::Optional, environment.declares("tailscale")),
+        "etcd-snapshots" => (Need::Optional, environment.declares("etcd_snapshots")),
+        "slack" | "pagerduty" => (Need::Optional, environment.name() == "production"),
+        _ => (Need::Required, true),
+    };
+    Ok(if is_used { need } else { Need::Unused })
+}
+
+/// Returns the value of a new key, or `None` if the user leaves out an optional one.
+async fn collect(run: &Run<'_>, store: &SecretStore, entry: &Entry, asked: &[&str], need: Need) -> Result<Option<Properties>> {
+    let (environment, values) = (&run.deployment.environment, &run.deployment.values);
+    if entry.key == "etcd-snapshots" {
+        let properties = |bucket| [("bucket", bucket), ("region", store.region())].map(|(name, value)| (name.to_owned(), value.to_owned().into()));
+        return Ok(values.text("etcd_snapshot_bucket").map(|bucket| properties(bucket).into()));
+    }
+    let is_wanted = need == Need::Required || !(run.args.yes || (entry.key == "tailscale" && !values.has_tailscale(environment)));
+    let mut properties = catalog::generate(entry.key)?;
+    for (index, property) in asked.iter().enumerate() {
+        let variable = format!("INFERADB_SECRET_{}_{property}", entry.key).replace('-', "_").to_uppercase();
+        let can_skip = need == Need::Optional && index == 0;
+        let value = match std::env::var(&variable).ok().filter(|value| !value.is_empty()) {
+            Some(value) => Some(value.into()),
+            None if can_skip && !is_wanted => None,
+            None => {
+                let hint = if can_skip { " (optional)" } else { "" };
+                prompt::ask_secret(&format!("`{property}` for the {}{hint}:", entry.description)).await?
+            }
+        };
+        match value {
+            Some(value) => properties.insert((*property).to_owned(), value),
+            None if can_skip => return Ok(None),
+            None => {
+                return Err(Error::new(format!("the new secret `{}` needs `{property}`", store.name(entry.key)))
+                    .next(format!("Set `{variable}`.")));
+            }
+        };
+    }
+    Ok(Some(properties))
+}
+
+impl Secrets {
+    pub(super) fn new_keys(&self) -> Vec<&'static str> {
+        self.new.iter().map(|(key, _)| *key).collect()
+    }
+
+    pub(super) async fn store(&self) -> Result<()> {
+        let Some(store) = &self.store else { return Ok(()) };
+        let step = Step::start("Storing the secrets");
+        let mut created = Vec::new();
+        for (key, properties) in &self.new {
+            // If another run was faster, its value stays.
+            if store.create(key, properties).await? {
+                created.push(*key);
+            }
+        }
+        // Also the existing ones: a run may have ended here, or the environment may have a new region.
+        for key in self.existing.iter().copied().chain(self.new_keys()) {
+            store.replicate(key).await?;
+        }
+        step.finish(if created.is_empty() { "All secrets exist".to_owned() } else { format!("Stored the secrets {}", created.join(", ")) });
+        Ok(())
+    }
+}

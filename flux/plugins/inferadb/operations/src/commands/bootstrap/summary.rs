@@ -1,0 +1,150 @@
+//! The plan as the user sees it, and the result of the command.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use serde::Serialize;
+
+use super::checks::Checked;
+use super::infrastructure::{InfrastructurePlan, Plans};
+use super::{Phase, Run};
+use crate::error::Result;
+use crate::output::{Report, Table, count};
+use crate::smoke;
+use crate::terraform::Plan;
+
+/// What the phases will do.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Summary {
+    environment: String,
+    account: Option<String>,
+    clusters: Vec<String>,
+    changes: Vec<ResourceChange>,
+    /// Whether the infrastructure can only be planned later, when the DNS zone exists.
+    awaits_zone: bool,
+    new_secrets: Vec<&'static str>,
+    installs_flux: Vec<String>,
+    /// The costs of the whole environment in US dollars, by item.
+    monthly_costs: Vec<Cost>,
+    unpriced_machine_types: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct ResourceChange {
+    phase: &'static str,
+    action: String,
+    address: String,
+}
+
+#[derive(Serialize)]
+struct Cost {
+    item: String,
+    quantity: f64,
+    dollars: f64,
+}
+
+impl Summary {
+    pub(super) fn new(run: &Run<'_>, checked: &Checked, plans: &Plans) -> Result<Self> {
+        let deployment = run.deployment;
+        let changes = |phase, plan: Option<&Plan>| {
+            let changes = plan.into_iter().flat_map(|plan| &plan.changes);
+            changes.map(|it| ResourceChange { phase, action: it.action().to_owned(), address: it.address.clone() }).collect::<Vec<_>>()
+        };
+        let mut all = changes("account", plans.account.as_ref().map(|account| &account.plan));
+        all.extend(changes("infrastructure", plans.infrastructure.plan()));
+        let is_billed = !deployment.is_on_docker() && run.includes(Phase::Infrastructure);
+        let estimate = is_billed.then(|| deployment.environment.estimate(&deployment.values)).transpose()?;
+        let items = estimate.iter().flat_map(|estimate| &estimate.items).filter(|item| item.monthly() > 0.0);
+        Ok(Self {
+            environment: deployment.name().to_owned(),
+            account: deployment.values.text("account").map(str::to_owned),
+            clusters: run.clusters.iter().map(|cluster| cluster.name.clone()).collect(),
+            changes: all,
+            awaits_zone: matches!(plans.infrastructure, InfrastructurePlan::NeedsZone),
+            new_secrets: checked.secrets.new_keys(),
+            installs_flux: checked.without_flux.clone(),
+            monthly_costs: items.map(|it| Cost { item: it.name.replace('`', ""), quantity: it.quantity, dollars: it.monthly() }).collect(),
+            unpriced_machine_types: estimate.map(|estimate| estimate.unpriced).unwrap_or_default(),
+        })
+    }
+
+    pub(super) fn has_changes(&self) -> bool {
+        !(self.changes.is_empty() && self.new_secrets.is_empty() && self.installs_flux.is_empty()) || self.awaits_zone
+    }
+
+    pub(super) fn deletions(&self) -> Vec<&str> {
+        let deletions = self.changes.iter().filter(|change| matches!(change.action.as_str(), "delete" | "replace"));
+        deletions.map(|change| change.address.as_str()).collect()
+    }
+
+    fn add_resources(&self, phase: &str, table: &mut Table) {
+        let mut actions = BTreeMap::<&str, Vec<&str>>::new();
+        for change in self.changes.iter().filter(|change| change.phase == phase) {
+            actions.entry(&change.action).or_default().push(&change.address);
+        }
+        let label = format!("  {phase}");
+        for (action, addresses) in actions {
+            if action == "create" {
+                table.row(&[&label, &format!("create {}", count(addresses.len(), "resource"))]);
+                continue;
+            }
+            for address in addresses {
+                table.row(&[&label, &format!("{action} {address}")]);
+            }
+        }
+    }
+}
+
+impl Report for Summary {
+    fn text(&self) -> String {
+        let clusters = self.clusters.join(" and ");
+        let place = self.account.as_ref().map_or_else(|| "on Docker".to_owned(), |id| format!("in the AWS account {id}"));
+        if !self.has_changes() {
+            return format!("No changes for {clusters} {place}.\n");
+        }
+        let mut table = Table::default();
+        self.add_resources("account", &mut table);
+        if !self.new_secrets.is_empty() {
+            table.row(&["  secrets", &format!("create {}", self.new_secrets.join(", "))]);
+        }
+        self.add_resources("infrastructure", &mut table);
+        if self.awaits_zone {
+            table.row(&["  infrastructure", "create everything, once you have delegated the new DNS zone"]);
+        }
+        if !self.installs_flux.is_empty() {
+            table.row(&["  flux", &format!("install in {}", self.installs_flux.join(" and "))]);
+        }
+        let mut text = format!("Plan for {clusters} {place}:\n{}", table.text());
+        if !self.monthly_costs.is_empty() {
+            let total: f64 = self.monthly_costs.iter().map(|cost| cost.dollars).sum();
+            let _ = writeln!(text, "\nAt list prices, {} costs about ${total} a month:", self.environment);
+            for Cost { item, quantity, dollars } in &self.monthly_costs {
+                let _ = writeln!(text, "  {:>6}  {quantity:.0} × {item}", format!("${dollars}"));
+            }
+        }
+        for name in &self.unpriced_machine_types {
+            let _ = writeln!(text, "This excludes the nodes of type {name}. Add its price to terraform/prices.yaml.");
+        }
+        text
+    }
+}
+
+/// What the command has done.
+#[derive(Serialize)]
+pub(super) struct Outcome {
+    plan: Summary,
+    pub(super) smoke: Vec<smoke::Outcome>,
+}
+
+impl Outcome {
+    pub(super) fn new(plan: Summary) -> Self {
+        Self { plan, smoke: Vec::new() }
+    }
+}
+
+impl Report for Outcome {
+    fn text(&self) -> String {
+        self.smoke.iter().map(Report::text).collect()
+    }
+}

@@ -1,0 +1,278 @@
+//! `flux inferadb init`.
+
+use std::fmt::Write as _;
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use inferadb_offline::environment::{Environment, Format, SERVICES, Setting, Values};
+use inferadb_offline::output::print_message;
+use inferadb_offline::{Status, remote};
+use serde::Serialize;
+use serde_json::{Value as Json, json};
+
+use crate::deployment::{Account, Deployment, blocking};
+use crate::error::{Error, Result};
+use crate::fleet::{Fleet, RepositoryArgs};
+use crate::output::{OutputArgs, Report};
+use crate::process::Program;
+use crate::progress::Step;
+use crate::prompt;
+use crate::provider::Provider;
+
+/// How often a question is repeated after an invalid answer.
+const ATTEMPTS: usize = 3;
+
+/// Write your own values for an environment, and generate all files that depend on them.
+///
+/// The values go into `environments/ENVIRONMENT.yaml`. The command asks for those that neither this file nor an option has. It
+/// then generates Terraform's backends and variables, locks the versions of the providers, and sets the values in the clusters'
+/// folders. It creates nothing in the cloud. Run it again after you edit the file, and commit the result.
+///
+/// Exit codes: 0 for success, 2 if a value is missing or invalid, or if the providers cannot be installed.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Answer questions for the smallest environment on AWS
+  flux inferadb init trial
+
+  # Set all values of staging without questions
+  flux inferadb init staging --domain staging.example.com --email ops@example.com \\
+    --image-repository ghcr.io/example --image-tag v1.0.0 --allowed-client-cidrs 203.0.113.0/24")]
+pub struct InitArgs {
+    /// Environment: a folder of `terraform/environments`, such as `trial`
+    #[arg(value_name = "ENVIRONMENT")]
+    environment: String,
+    /// ID of the AWS account [default: that of your credentials]
+    #[arg(long, value_name = "ID")]
+    account: Option<String>,
+    /// HTTPS URL from which Flux reads this repository [default: that of the remote `origin`]
+    #[arg(long, value_name = "URL")]
+    git_url: Option<String>,
+    /// Registry and path that contain the images, such as `ghcr.io/example`
+    #[arg(long, value_name = "REPOSITORY")]
+    image_repository: Option<String>,
+    /// Tag of all images, or of one, such as `engine=v1.0.0`; can be repeated. It is stored in `flux/apps/ENVIRONMENT`
+    #[arg(long, value_name = "[IMAGE=]TAG")]
+    image_tag: Vec<String>,
+    /// CIDR blocks allowed to reach InferaDB
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    allowed_client_cidrs: Vec<String>,
+    /// Email address for budget alerts
+    #[arg(long, value_name = "ADDRESS")]
+    email: Option<String>,
+    /// Domain that you delegate to the environment. A trial has none
+    #[arg(long)]
+    domain: Option<String>,
+    /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet
+    #[arg(long, value_name = "CIDR", value_delimiter = ',')]
+    admin_cidrs: Vec<String>,
+    /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
+    #[arg(long)]
+    no_tailscale: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+}
+
+#[derive(Serialize)]
+struct Outcome {
+    environment: String,
+    /// The files that were written.
+    changed: Vec<String>,
+    #[serde(skip)]
+    needs_push: bool,
+}
+
+impl Report for Outcome {
+    fn text(&self) -> String {
+        let name = &self.environment;
+        if self.changed.is_empty() {
+            return format!("All files of {name} are up to date.\n");
+        }
+        let mut text: String = self.changed.iter().map(|file| format!("  wrote {file}\n")).collect();
+        let first = if self.needs_push { "Commit and push these files. Then run" } else { "Next, run" };
+        let _ = writeln!(text, "\n{first} `flux inferadb bootstrap {name}`.");
+        text
+    }
+}
+
+pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
+    let (root, name) = (args.repository.root()?, &args.environment);
+    let environment = Environment::open(&root, name)?;
+    let previous = environment.partial_values()?;
+    let mut values = previous.clone().unwrap_or_default();
+    for (key, value) in args.values() {
+        values.set(&environment, key, value).map_err(Error::new)?;
+    }
+    for setting in values.missing(&environment) {
+        ask(&root, &environment, setting, &mut values).await?;
+    }
+    values.check_complete(&environment)?;
+    let tags = match args.image_tag.as_slice() {
+        [] if previous.is_none() && std::io::stdin().is_terminal() => ask_for_tags(&environment, &values).await?,
+        tags => tags.iter().map(|tag| parse_tag(tag)).collect::<Result<Vec<_>>>()?.concat(),
+    };
+
+    let mut files = environment.generated_files(&values)?;
+    files.push(environment.with_image_tags(&tags)?);
+    let mut files: Vec<_> = files.into_iter().filter(|file| file.stale_line.is_some()).map(|file| (file.path, file.content)).collect();
+    if previous.as_ref() != Some(&values) {
+        files.insert(0, (environment.file(), values.to_yaml(&environment)));
+    }
+    for (path, content) in &files {
+        write(&root, path, content).await?;
+    }
+    let mut changed: Vec<String> = files.into_iter().map(|(path, _)| path).collect();
+    let needs_push = environment.account_folder().is_some();
+    if needs_push {
+        changed.extend(lock_providers(root, name).await?);
+    }
+    args.output.print(&Outcome { environment: name.clone(), changed, needs_push })?;
+    Ok(Status::Success)
+}
+
+impl InitArgs {
+    fn values(&self) -> impl Iterator<Item = (&'static str, Json)> {
+        let list = |items: &Vec<String>| if items.is_empty() { Json::Null } else { json!(items) };
+        let values = [
+            ("account", json!(self.account)),
+            ("git_url", json!(self.git_url)),
+            ("image_repository", json!(self.image_repository)),
+            ("allowed_client_cidrs", list(&self.allowed_client_cidrs)),
+            ("email", json!(self.email)),
+            ("domain", json!(self.domain)),
+            ("admin_cidrs", list(&self.admin_cidrs)),
+            ("tailscale", json!(self.no_tailscale.then_some(false))),
+        ];
+        values.into_iter().filter(|(_, value)| !value.is_null())
+    }
+}
+
+/// Sets a missing value. Without a terminal, only what follows from the credentials and the checkout is filled in.
+async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: &mut Values) -> Result<()> {
+    let (key, has_terminal) = (setting.key, std::io::stdin().is_terminal());
+    let option = format!("--{}", key.replace('_', "-"));
+    let default = match key {
+        "account" => account_of_credentials(root, environment.name()).await,
+        "git_url" => origin(root).await,
+        "allowed_client_cidrs" if has_terminal => blocking(|| Ok(remote::public_address())).await?.map(|address| format!("{address}/32")),
+        _ => None,
+    };
+    let value = |text: &str| match setting.format {
+        Format::Cidrs => json!(text.split([',', ' ']).filter(|block| !block.is_empty()).collect::<Vec<_>>()),
+        _ => json!(text),
+    };
+    if !has_terminal {
+        let missing = || Error::new(format!("`{key}` is not set")).next(format!("{}. Pass `{option}`.", setting.description));
+        return values.set(environment, key, value(&default.ok_or_else(missing)?)).map_err(|_| missing());
+    }
+    let question = match &default {
+        Some(default) => format!("{} [{default}]:", setting.description),
+        None => format!("{}, such as {}:", setting.description, setting.example.trim_matches(['"', '[', ']'])),
+    };
+    for _ in 0..ATTEMPTS {
+        let answer = Some(prompt::ask(&question, &option).await?).filter(|answer| !answer.is_empty()).or(default.clone());
+        match values.set(environment, key, value(&answer.unwrap_or_default())) {
+            Ok(()) => return Ok(()),
+            Err(problem) => print_message(&problem),
+        }
+    }
+    Err(Error::new(format!("`{key}` is not set")).next("Nothing was written."))
+}
+
+async fn account_of_credentials(root: &Path, environment: &str) -> Option<String> {
+    let fleet = Fleet::read(root.to_owned()).ok()?;
+    Account::id_of_credentials(&Provider::locate().ok()?, fleet.environment(environment).ok()?.first()?).await.ok()
+}
+
+async fn origin(root: &Path) -> Option<String> {
+    let url = Program::new("git").args(["config", "--get", "remote.origin.url"]).current_dir(root).output().await.ok()?;
+    https_url(url.expose().trim())
+}
+
+/// Converts the URL of a remote to one for Flux, without credentials.
+fn https_url(remote: &str) -> Option<String> {
+    let host = |authority: &'_ str| authority.rsplit('@').next().map(str::to_owned);
+    match remote.split_once("://") {
+        Some((scheme @ ("https" | "http"), rest)) => {
+            let (authority, path) = rest.split_once('/')?;
+            Some(format!("{scheme}://{}/{path}", host(authority)?))
+        }
+        Some(("ssh", rest)) => {
+            let (authority, path) = rest.split_once('/')?;
+            Some(format!("https://{}/{path}", host(authority)?.split(':').next()?))
+        }
+        Some(_) => None,
+        None => remote.split_once(':').and_then(|(authority, path)| Some(format!("https://{}/{path}", host(authority)?))),
+    }
+}
+
+async fn ask_for_tags(environment: &Environment, values: &Values) -> Result<Vec<(&'static str, String)>> {
+    let mut tags: Vec<(&str, String)> = Vec::new();
+    for image in environment.images(values)? {
+        let default = tags.last().map_or(image.tag, |(_, tag)| tag.clone());
+        let answer = prompt::ask(&format!("Tag of {} [{default}]:", image.name), "--image-tag").await?;
+        tags.extend(parse_tag(&format!("{}={}", image.service, if answer.is_empty() { default } else { answer }))?);
+    }
+    Ok(tags)
+}
+
+fn parse_tag(text: &str) -> Result<Vec<(&'static str, String)>> {
+    let (service, tag) = text.split_once('=').map_or((None, text), |(service, tag)| (Some(service), tag));
+    let services = SERVICES.into_iter().filter(|name| service.is_none_or(|service| service == *name));
+    let tags: Vec<_> = services.map(|name| (name, tag.to_owned())).collect();
+    let is_tag = tag.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && tag.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
+    if tags.is_empty() || !is_tag {
+        return Err(Error::new(format!("`{text}` is not the tag of an image"))
+            .next(format!("Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: {}.", SERVICES.join(", "))));
+    }
+    Ok(tags)
+}
+
+/// Writes a file, but not through a link that the repository contains.
+async fn write(root: &Path, path: &str, content: &str) -> Result<()> {
+    let file = root.join(path);
+    for part in file.ancestors().take_while(|part| *part != root) {
+        if tokio::fs::symlink_metadata(part).await.is_ok_and(|metadata| metadata.is_symlink()) {
+            return Err(Error::file("write", &file, format!("`{}` is a symbolic link", part.display())).next("Delete the link."));
+        }
+    }
+    let failed = |error| Error::file("write", &file, error);
+    tokio::fs::create_dir_all(file.parent().unwrap_or(root)).await.map_err(failed)?;
+    tokio::fs::write(&file, content).await.map_err(failed)
+}
+
+/// Writes the lock files that do not exist yet, and returns their paths.
+async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
+    let deployment = Deployment::open(root, name).await?;
+    let (environment, mut written) = (&deployment.environment, Vec::new());
+    for folder in environment.account_folder().into_iter().chain([environment.terraform_folder()]) {
+        let lock = format!("{folder}/.terraform.lock.hcl");
+        let exists = async || tokio::fs::try_exists(deployment.fleet.root.join(&lock)).await.unwrap_or_default();
+        if !exists().await {
+            let _step = Step::start(format!("Locking the providers of {folder}"));
+            deployment.terraform(deployment.fleet.root.join(&folder), "init").init(&deployment.provider, false).await?;
+            written.extend(exists().await.then_some(lock.clone()));
+        }
+    }
+    Ok(written)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn converts_remotes_and_drops_their_credentials() {
+        for remote in [
+            "git@github.com:example/deploy.git",
+            "ssh://git@github.com:22/example/deploy.git",
+            "https://me:p@ss@github.com/example/deploy.git",
+        ] {
+            assert_eq!(https_url(remote).as_deref(), Some("https://github.com/example/deploy.git"), "{remote}");
+        }
+        assert_eq!(https_url("../deploy"), None);
+    }
+}

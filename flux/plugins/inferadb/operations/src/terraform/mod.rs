@@ -1,0 +1,120 @@
+//! Runs Terraform or OpenTofu.
+//!
+//! `tool` finds the program, and `init` prepares a configuration for it. Commands that change the state write their output to a
+//! `journal`, from which `recovery` repairs what a killed run left behind. Plans take no lock, so they can be killed at any time.
+
+mod events;
+mod init;
+mod journal;
+mod plan;
+mod recovery;
+mod tool;
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde_json::Value as Json;
+
+use crate::error::{Error, Result};
+use crate::process::Program;
+use crate::progress::Step;
+use events::{Event, Progress};
+use journal::Journal;
+pub(crate) use plan::{Change, Plan};
+pub(crate) use recovery::Adoption;
+pub(crate) use tool::Tool;
+
+/// Timeout of a command that changes nothing. The first one downloads providers.
+const READ_TIMEOUT: Duration = Duration::from_mins(20);
+/// Longer than the timeouts of the resources.
+const APPLY_TIMEOUT: Duration = Duration::from_hours(6);
+
+/// A root module.
+pub(crate) struct Terraform {
+    tool: Tool,
+    folder: PathBuf,
+    journal: Journal,
+    /// The private folder for plans and logs.
+    work: PathBuf,
+    name: &'static str,
+}
+
+impl Terraform {
+    /// `name` is that of its files in `work`.
+    pub(crate) fn new(tool: &Tool, folder: PathBuf, work: &Path, name: &'static str) -> Self {
+        let journal = Journal::new(work.join(format!("{name}.journal")));
+        Self { tool: tool.clone(), folder, journal, work: work.to_owned(), name }
+    }
+
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    fn command(&self, name: &str) -> Program {
+        let program = Program::new(&self.tool.path).arg(name).current_dir(&self.folder).timeout(READ_TIMEOUT);
+        self.tool.variables().into_iter().fold(program, |program, (name, value)| program.env(name, value))
+    }
+
+    /// Prepares a command that changes the state.
+    fn changing_command(&self, arguments: &[&str]) -> tokio::process::Command {
+        let mut command = tokio::process::Command::new(&self.tool.path);
+        command.args(arguments).current_dir(&self.folder).envs(self.tool.variables());
+        command
+    }
+
+    /// Runs a short command that changes the state. The error is its output.
+    async fn change_state(&self, arguments: &[&str], step: &Step) -> Result<std::result::Result<(), String>> {
+        let mut output = Vec::new();
+        let command = self.changing_command(arguments);
+        let is_success = self.journal.run(command, READ_TIMEOUT, step, async |lines| output.extend(lines)).await?;
+        Ok(if is_success { Ok(()) } else { Err(output.join("\n")) })
+    }
+
+    /// Returns the state, or null if there is none. It contains secrets.
+    async fn state(&self) -> Result<Json> {
+        let state = self.command("state").arg("pull").output().await?;
+        Ok(serde_json::from_str(state.expose()).unwrap_or_default())
+    }
+
+    /// Returns the value of an output, or null.
+    pub(crate) async fn output(&self, name: &str) -> Result<Json> {
+        Ok(self.state().await?["outputs"][name]["value"].clone())
+    }
+
+    /// Copies a local state into the backend, unless that already has one.
+    pub(crate) async fn push_state(&self, file: &Path, step: &Step) -> Result<()> {
+        self.unlock(step).await?;
+        if self.state().await?["resources"].as_array().is_some_and(|resources| !resources.is_empty()) {
+            return Ok(());
+        }
+        // `init` may have written an empty state with another lineage.
+        let pushed = self.change_state(&["state", "push", "-force", &file.to_string_lossy()], step).await?;
+        pushed.map_err(|output| Error::new(format!("cannot move the state into its bucket: {output}")))?;
+        self.journal.close().await
+    }
+
+    /// Applies a plan, and shows what Terraform and the provider wait for.
+    pub(crate) async fn apply(&self, plan: &Plan, step: &Step) -> Result<()> {
+        let log = self.work.join(format!("{}.provider.log", self.name));
+        tokio::fs::write(&log, "").await.map_err(|error| Error::file("write", &log, error))?;
+        let mut provider_log = journal::Tail::open(&log).await?;
+        let mut command = self.changing_command(&["apply", "-input=false", "-json", &plan.file.to_string_lossy()]);
+        command.env("TF_LOG_PROVIDER", "INFO").env("TF_LOG_PATH", &log);
+
+        let (mut progress, mut errors) = (Progress::new(plan.changes.len()), Vec::new());
+        let follow = async |lines: Vec<String>| {
+            for event in lines.iter().map(|line| Event::parse(line)) {
+                errors.extend(event.error());
+                progress.record(&event);
+            }
+            provider_log.read().await.iter().for_each(|line| progress.record_provider_line(line));
+            step.update(progress.describe());
+        };
+        if self.journal.run(command, APPLY_TIMEOUT, step, follow).await? {
+            return self.journal.close().await;
+        }
+        let cause = if errors.is_empty() { "it was stopped".to_owned() } else { errors.join("\n\n") };
+        Err(Error::new(format!("{} failed: {cause}\n", self.tool.name))
+            .next(format!("Run the command again to resume. The log is in `{}`.", self.journal.path().display())))
+    }
+}

@@ -1,0 +1,102 @@
+//! Saved plans.
+
+use std::path::PathBuf;
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::Terraform;
+use super::events::Event;
+use crate::error::{Error, Result};
+use crate::process::Line;
+
+/// A plan in a private file, which contains the clusters' secrets. Dropping it deletes the file.
+pub(crate) struct Plan {
+    pub(super) file: PathBuf,
+    /// Without resources that stay as they are.
+    pub(crate) changes: Vec<Change>,
+    /// Each warning, with the address of its resource.
+    pub(crate) warnings: Vec<(Option<String>, String)>,
+    has_output_changes: bool,
+}
+
+/// What a plan does to a resource.
+#[derive(Deserialize)]
+pub(crate) struct Change {
+    pub(crate) address: String,
+    #[serde(rename = "type")]
+    pub(crate) kind: String,
+    change: Details,
+    action_reason: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Details {
+    actions: Vec<String>,
+    #[serde(default)]
+    after: Json,
+}
+
+impl Change {
+    /// Returns `create`, `update`, `delete`, `replace`, or `resume` for what an interrupted apply has left tainted.
+    pub(crate) fn action(&self) -> &str {
+        match self.change.actions.as_slice() {
+            [action] => action,
+            _ if self.action_reason.as_deref() == Some("replace_because_tainted") => "resume",
+            _ => "replace",
+        }
+    }
+
+    /// Returns the planned value of an attribute, if it is a known string.
+    pub(crate) fn planned(&self, attribute: &str) -> Option<&str> {
+        self.change.after[attribute].as_str()
+    }
+}
+
+impl Plan {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.changes.is_empty() && !self.has_output_changes
+    }
+}
+
+impl Drop for Plan {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_file(&self.file);
+    }
+}
+
+impl Terraform {
+    /// Plans with these options. An earlier plan of this root module must have been dropped.
+    pub(crate) async fn plan(&self, options: &[String]) -> Result<Plan> {
+        #[derive(Deserialize)]
+        struct Shown {
+            #[serde(default)]
+            resource_changes: Vec<Change>,
+            #[serde(default)]
+            output_changes: std::collections::BTreeMap<String, Details>,
+        }
+        let file = self.work.join(format!("{}.tfplan", self.name));
+        let mut plan = Plan { file, changes: Vec::new(), warnings: Vec::new(), has_output_changes: false };
+        let mut errors = Vec::new();
+        // The apply refuses the plan if the state has changed meanwhile.
+        let command = self.command("plan").args(["-input=false", "-json", "-lock=false", "-out"]).arg(&plan.file).args(options);
+        let result = command
+            .stream(|(Line::Output(line) | Line::Message(line))| {
+                let event = Event::parse(line);
+                errors.extend(event.error());
+                plan.warnings.extend(event.diagnostic("warning").map(|text| (event.address().map(str::to_owned), text)));
+            })
+            .await;
+        if !errors.is_empty() {
+            return Err(Error::new(format!("{} cannot plan: {}\n", self.tool.name, errors.join("\n\n")))
+                .next("Correct this, and run the command again."));
+        }
+        result?;
+        let shown = self.command("show").arg("-json").arg(&plan.file).output().await?;
+        let shown: Shown = serde_json::from_str(shown.expose())
+            .map_err(|_| Error::new(format!("cannot read the plan of {} {}", self.tool.name, self.tool.version)))?;
+        plan.has_output_changes = shown.output_changes.values().any(|output| output.actions != ["no-op"]);
+        plan.changes = shown.resource_changes.into_iter().filter(|change| !matches!(change.action(), "no-op" | "read")).collect();
+        Ok(plan)
+    }
+}
