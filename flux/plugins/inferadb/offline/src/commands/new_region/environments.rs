@@ -4,6 +4,7 @@ use std::path::Path;
 
 use super::hcl::{HclFile, entries, string_entry};
 use crate::error::{Error, Result};
+use crate::tree::path_on_disk;
 
 pub(in crate::commands) const ENVIRONMENTS: &str = "terraform/environments";
 
@@ -20,7 +21,7 @@ pub(in crate::commands) fn environment_names(root: &Path) -> Vec<String> {
 
 /// Returns the names of the files in a folder that have an extension.
 pub(super) fn files_with_extension(root: &Path, folder: &str, extension: &str) -> Result<Vec<String>> {
-    let path = root.join(folder);
+    let path = path_on_disk(root, folder)?;
     let entries = std::fs::read_dir(&path).map_err(|source| Error::Read { path: path.clone(), source })?;
     let mut files: Vec<String> = entries
         .flatten()
@@ -37,7 +38,7 @@ pub(super) fn used_cidr_blocks(root: &Path, environment: &str) -> Result<Vec<(St
     let mut used = Vec::new();
     for file in files_with_extension(root, &folder, "tfvars")? {
         let hcl = HclFile::read(root, &format!("{folder}/{file}"))?;
-        for (region, value) in hcl.object("regions").into_iter().flat_map(entries) {
+        for (region, value) in ["regions", "drill_regions"].into_iter().filter_map(|name| hcl.object(name)).flat_map(entries) {
             let Some(region_values) = value.as_object() else { continue };
             let blocks = ["cidr_block", "pod_cidr", "service_cidr"].into_iter();
             let blocks = blocks.filter_map(|attribute| string_entry(region_values, attribute));
