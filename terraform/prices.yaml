@@ -16,6 +16,8 @@ month:
   bucket_gb: 0.023
   health_check: 2.5 # with the surcharges for HTTPS and for an interval of 10 seconds
   hosted_zone: 0.5
+  kms_key: 1
+  secret: 0.4 # in each region with a copy
 gb:
   nat_gateway: 0.045
   between_zones: 0.02 # 0.01 in each of both zones

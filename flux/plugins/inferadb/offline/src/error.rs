@@ -170,4 +170,4 @@ fn quote_advice(variable: Option<&str>) -> String {
     )
 }
 
-pub(crate) type Result<T> = std::result::Result<T, Error>;
+pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;

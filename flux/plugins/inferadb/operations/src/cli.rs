@@ -3,14 +3,17 @@
 use clap::Subcommand;
 use inferadb_offline::{Status, output};
 
-use crate::commands::smoke;
+use crate::commands::{bootstrap, destroy, init, smoke};
 use crate::error::{Error, Result};
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    Init(init::InitArgs),
+    Bootstrap(bootstrap::BootstrapArgs),
     Smoke(smoke::SmokeArgs),
+    Destroy(destroy::DestroyArgs),
 }
 
 /// Runs a command, and prints its error if it fails.
@@ -32,6 +35,9 @@ pub fn run(command: &Command) -> Status {
 
 async fn dispatch(command: &Command) -> Result<Status> {
     match command {
+        Command::Init(args) => Box::pin(init::run(args)).await,
+        Command::Bootstrap(args) => Box::pin(bootstrap::run(args)).await,
+        Command::Destroy(args) => Box::pin(destroy::run(args)).await,
         Command::Smoke(args) => Box::pin(smoke::run(args)).await,
     }
 }

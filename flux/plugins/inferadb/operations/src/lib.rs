@@ -3,11 +3,12 @@
 //! `cli` lists the commands, and `commands` has the arguments and the steps of each. A command finds its clusters in the
 //! repository (`fleet`), gets credentials from the provider's binary (`provider`), and then uses their API (`kubernetes`).
 //! kubectl's current context is never used. Results go to standard output (`output`), and progress to standard error
-//! (`progress`).
+//! (`progress`). `init`, `bootstrap` and `destroy` work on a whole environment (`deployment`), with `terraform`.
 
 mod certificates;
 mod cli;
 mod commands;
+mod deployment;
 pub mod duration;
 pub mod error;
 pub mod fleet;
@@ -18,6 +19,8 @@ pub mod progress;
 pub mod prompt;
 pub mod provider;
 pub mod secret;
+pub mod secret_store;
 pub mod smoke;
+mod terraform;
 
 pub use cli::{Command, run};

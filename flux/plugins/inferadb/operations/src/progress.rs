@@ -33,7 +33,7 @@ struct Line {
 impl Step {
     /// Starts a step. The title says what happens, such as `Installing Flux in prod-nyc1`.
     pub fn start(title: impl Into<String>) -> Self {
-        let is_live = std::io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
+        let is_live = is_live();
         let line = Arc::new(Line { title: title.into(), detail: Mutex::default(), started: Instant::now(), is_live });
         line.show();
         let shown = Arc::clone(&line);
@@ -70,8 +70,20 @@ impl Step {
 
     /// Ends the step with its result, such as `Installed Flux in prod-nyc1`. To end it without a line, drop it.
     pub fn finish(self, summary: impl AsRef<str>) {
-        self.print(&format!("✓ {}{}", summary.as_ref(), self.line.elapsed()));
+        self.line.clear();
+        Self::done(&format!("{}{}", summary.as_ref(), self.line.elapsed()));
     }
+
+    /// Prints the result of a step that takes no time.
+    pub fn done(summary: &str) {
+        let has_colors = is_live() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
+        let mark = if has_colors { "\x1b[32m✓\x1b[0m" } else { "✓" };
+        let _ = writeln!(std::io::stderr().lock(), "{mark} {}", escape_line(summary));
+    }
+}
+
+fn is_live() -> bool {
+    std::io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
 }
 
 impl Drop for Step {

@@ -1,9 +1,12 @@
 //! What is generated from the user's values: whole files for Terraform, and single values in the files of the clusters.
 
+use std::path::Path;
+
 use serde_json::{Value as Json, json};
 
 use super::{Environment, EnvironmentError, Values, variables, yaml_value};
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::tree::path_on_disk;
 
 const VARIABLES: &str = "generated.auto.tfvars";
 
@@ -18,7 +21,21 @@ pub struct GeneratedFile {
     pub stale_line: Option<usize>,
 }
 
+impl GeneratedFile {
+    /// Writes the file, but not through a link.
+    pub fn write(&self, root: &Path) -> Result<(), EnvironmentError> {
+        let path = path_on_disk(root, &self.path)?;
+        let written = std::fs::create_dir_all(path.parent().unwrap_or(root)).and_then(|()| std::fs::write(&path, &self.content));
+        Ok(written.map_err(|source| Error::Write { path, source })?)
+    }
+}
+
 impl Environment {
+    /// Returns the environment's own file with these values.
+    pub fn values_file(&self, values: &Values) -> GeneratedFile {
+        self.file_with(self.file(), values.to_yaml(self))
+    }
+
     /// Returns all files that depend on the user's values.
     pub fn generated_files(&self, values: &Values) -> Result<Vec<GeneratedFile>, EnvironmentError> {
         let header = format!("# Generated from {} by `flux inferadb init {}`. Do not edit.\n\n", self.file(), self.name);

@@ -204,7 +204,7 @@ impl Values {
     }
 
     /// Returns the text of the file. Settings without a value are comments.
-    pub fn to_yaml(&self, environment: &Environment) -> String {
+    pub(super) fn to_yaml(&self, environment: &Environment) -> String {
         let name = environment.name();
         let mut text = format!(
             "# Your own values for {name}. After a change, run `flux inferadb init {name}` and commit the result.\n\

@@ -1,4 +1,4 @@
-//! Downloads the schemas of the versions that a fleet pins. This is the only code of the plugin that uses the network.
+//! Downloads the schemas of the versions that a fleet pins.
 //!
 //! Start reading in `pins`, which lists what a cluster needs. `registry` and `http` download it, `openapi` and `crds` extract the
 //! schemas, and `folder` stores them where the other commands look.
@@ -16,5 +16,5 @@ pub(crate) use folder::{Locations, SchemaFolder};
 pub(crate) use http::Client;
 pub(crate) use openapi::json_schemas;
 pub(crate) use pins::{Origin, Pin, chart_pin, pins_of};
-pub(crate) use registry::download_chart;
+pub(crate) use registry::{api_url, download_chart};
 pub(crate) use settings::Settings;

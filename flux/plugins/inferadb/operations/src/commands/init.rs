@@ -116,14 +116,12 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
 
     let mut files = environment.generated_files(&values)?;
     files.push(environment.with_image_tags(&tags)?);
-    let mut files: Vec<_> = files.into_iter().filter(|file| file.stale_line.is_some()).map(|file| (file.path, file.content)).collect();
     if previous.as_ref() != Some(&values) {
-        files.insert(0, (environment.file(), values.to_yaml(&environment)));
+        files.insert(0, environment.values_file(&values));
     }
-    for (path, content) in &files {
-        write(&root, path, content).await?;
-    }
-    let mut changed: Vec<String> = files.into_iter().map(|(path, _)| path).collect();
+    files.retain(|file| file.stale_line.is_some());
+    files.iter().try_for_each(|file| file.write(&root))?;
+    let mut changed: Vec<String> = files.into_iter().map(|file| file.path).collect();
     let needs_push = environment.account_folder().is_some();
     if needs_push {
         changed.extend(lock_providers(root, name).await?);
@@ -229,19 +227,6 @@ fn parse_tag(text: &str) -> Result<Vec<(&'static str, String)>> {
             .next(format!("Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: {}.", SERVICES.join(", "))));
     }
     Ok(tags)
-}
-
-/// Writes a file, but not through a link that the repository contains.
-async fn write(root: &Path, path: &str, content: &str) -> Result<()> {
-    let file = root.join(path);
-    for part in file.ancestors().take_while(|part| *part != root) {
-        if tokio::fs::symlink_metadata(part).await.is_ok_and(|metadata| metadata.is_symlink()) {
-            return Err(Error::file("write", &file, format!("`{}` is a symbolic link", part.display())).next("Delete the link."));
-        }
-    }
-    let failed = |error| Error::file("write", &file, error);
-    tokio::fs::create_dir_all(file.parent().unwrap_or(root)).await.map_err(failed)?;
-    tokio::fs::write(&file, content).await.map_err(failed)
 }
 
 /// Writes the lock files that do not exist yet, and returns their paths.

@@ -1,3 +1,6 @@
 //! The commands, one module each, with their arguments and help.
 
+pub(crate) mod bootstrap;
+pub(crate) mod destroy;
+pub(crate) mod init;
 pub(crate) mod smoke;

@@ -3,8 +3,10 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use inferadb_offline::find_on_path;
+
 use crate::error::{Error, Result};
-use crate::process::{Program, find_on_path};
+use crate::process::Program;
 
 /// The oldest minor versions with write-only attributes and ephemeral resources that the tests cover.
 const OLDEST: [(&str, u32); 2] = [("Terraform", 11), ("OpenTofu", 12)];

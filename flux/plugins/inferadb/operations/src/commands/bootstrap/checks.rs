@@ -1,6 +1,6 @@
 //! Everything that can be checked before anything costs money. Each phase that runs adds its own checks.
 
-use inferadb_offline::remote;
+use inferadb_offline::{find_on_path, remote};
 
 use super::git::{self, Git};
 use super::secrets::{self, Secrets};
@@ -9,7 +9,7 @@ use crate::deployment::{Account, blocking};
 use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::kubernetes::{Kubernetes, kinds};
-use crate::process::{Program, find_on_path};
+use crate::process::Program;
 use crate::progress::Step;
 
 /// What the checks have found out.
@@ -87,7 +87,7 @@ async fn tools(run: &Run<'_>) -> Result<()> {
         found = format!("{found} and Helm {version}");
         flux::age_key().await?;
     }
-    Step::done(found);
+    Step::done(&found);
     Ok(())
 }
 

@@ -56,19 +56,22 @@ pub(super) async fn wait(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernet
     let mut next = Some(ROOT.to_owned());
     while let Some(name) = next {
         let step = Step::start(format!("Waiting for {name}"));
-        if name == OPTIONAL && !checked.secrets.left_out.is_empty() {
-            step.print(&format!("! {name} cannot become ready without the secrets {}", checked.secrets.left_out.join(", ")));
-        } else {
+        let is_skipped = name == OPTIONAL && !checked.secrets.left_out.is_empty();
+        if !is_skipped {
             let check = async || {
                 let source = kubernetes.get(source, Some(NAMESPACE), ROOT).await?;
                 state(kubernetes, &name, source.as_ref().and_then(|source| source.text("/status/artifact/revision"))).await
             };
             wait_until(&step, run.args.timeout, check).await.map_err(|error| explain(&name, error))?;
+        }
+        done.push(name.clone());
+        let list = async || kubernetes.list(kinds::KUSTOMIZATION, Some(NAMESPACE)).await.map(Poll::Done);
+        next = first_in_order(&wait_until(&step, run.args.timeout, list).await?, &done);
+        if is_skipped {
+            step.print(&format!("! {name} cannot become ready without the secrets {}", checked.secrets.left_out.join(", ")));
+        } else {
             step.finish(format!("{name} is ready"));
         }
-        done.push(name);
-        let list = async || kubernetes.list(kinds::KUSTOMIZATION, Some(NAMESPACE)).await.map(Poll::Done);
-        next = first_in_order(&wait_until(&Step::silent(), run.args.timeout, list).await?, &done);
     }
     Ok(())
 }
