@@ -8,7 +8,7 @@ use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use serde_json::json;
 use test_support::repository;
 
-use crate::fixtures::LOOPBACK;
+use crate::fixtures::{self, LOOPBACK};
 use crate::tree::{TreeCopy, files};
 
 /// Copies the tree, and adds a configuration with the committed variables of an environment. Returns its directory too.
@@ -23,6 +23,9 @@ async fn only_variables(environment: &str) -> (TreeCopy, &'static str) {
         {
             fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), path.join(file)).unwrap();
         }
+    }
+    if environment == "trial" {
+        fs::write(path.join(fixtures::FILE), fixtures::TRIAL).unwrap();
     }
     tree.get(directory).await;
     (tree, directory)
