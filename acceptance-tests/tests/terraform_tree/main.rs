@@ -11,6 +11,7 @@
 mod account;
 mod adding_regions;
 mod aws_provider;
+mod bootstrap;
 mod costs;
 mod dev_environment;
 mod environment_parity;

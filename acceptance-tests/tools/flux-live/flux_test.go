@@ -11,21 +11,18 @@ import (
 const (
 	fluxNamespace     = "flux-system"
 	kustomizationKind = "Kustomization.kustomize.toolkit.fluxcd.io"
+	instanceKind      = "FluxInstance.fluxcd.controlplane.io"
 	sourceGroup       = "source.toolkit.fluxcd.io"
 	// source-controller only sees sources with this label. The others are on the internet.
 	onLoopback = "flux-live.inferadb.com/on-loopback"
 )
 
-// bootstrap does what scripts/flux-bootstrap.sh and flux-operator do, and returns the source that Flux syncs.
+// bootstrap does what `flux inferadb bootstrap` and flux-operator do, and returns the source that Flux syncs.
 func (c *cluster) bootstrap() *source {
-	c.note("flux-operator", "creates the root source, the root Kustomization and Flux' Deployments from the FluxInstance, with its patches")
 	directory := filepath.Join(*repository, "flux/clusters", c.name)
 	instance := parse(read(directory, "flux-system/flux-instance.yaml"))[0]
 	s := c.newSource(instance.at("spec", "sync"))
-	if err := c.define("fluxcd.controlplane.io", "*.toolkit.fluxcd.io"); err != nil {
-		c.t.Fatal(err)
-	}
-	c.await("Flux' kinds are defined", c.definitionsAreEstablished)
+	c.defineFlux()
 
 	c.install("kubectl", newObject("v1", "Namespace", "", fluxNamespace, nil), newSecret(fluxNamespace, "sops-age"), instance)
 	c.install("kubectl", parse(read(directory, "cluster-settings.yaml"))...)
@@ -35,6 +32,20 @@ func (c *cluster) bootstrap() *source {
 	}
 
 	s.publish()
+	c.startFlux(instance, s)
+	return s
+}
+
+func (c *cluster) defineFlux() {
+	if err := c.define("fluxcd.controlplane.io", "*.toolkit.fluxcd.io"); err != nil {
+		c.t.Fatal(err)
+	}
+	c.await("Flux' kinds are defined", c.definitionsAreEstablished)
+}
+
+// startFlux plays flux-operator, and starts Flux' real controllers.
+func (c *cluster) startFlux(instance object, s *source) {
+	c.note("flux-operator", "creates the root source, the root Kustomization and Flux' Deployments from the FluxInstance, with its patches")
 	objects := c.objectsOfInstance(instance, s)
 	c.install("flux-operator", objects...)
 	argumentsOf := func(controller string, more ...string) (args []string) {
@@ -50,13 +61,12 @@ func (c *cluster) bootstrap() *source {
 		"--storage-path="+filepath.Dir(write(c.path("artifacts", "empty"), nil)), "--storage-addr="+storage, "--storage-adv-addr="+storage)...)
 	c.serve("kustomize-controller", argumentsOf("kustomize-controller", "--requeue-dependency=1s")...)
 
-	c.standIn("FluxInstance.fluxcd.controlplane.io", func(instance object) error {
+	c.standIn(instanceKind, func(instance object) error {
 		return c.setStatus(instance, object{"conditions": []object{condition("Ready", "ReconciliationSucceeded", "", nil)}})
 	})
 	for _, kind := range []string{"OCIRepository", "HelmRepository", "GitRepository"} {
 		c.standIn(kind+"."+sourceGroup, c.fetchSource)
 	}
-	return s
 }
 
 // objectsOfInstance returns what flux-operator builds. The Deployments run nothing, but occupy the nodes and provide the

@@ -36,14 +36,7 @@ func TestClusters(t *testing.T) {
 	for name := range strings.FieldsSeq(*clusters) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c := newCluster(t, name)
-			talos := readMachineConfig(c.settings.text("ENVIRONMENT"))
-			c.startControlPlane(talos)
-			c.startServices()
-			c.startNodes(talos)
-			c.startTalos(talos)
-			c.startHelm()
-			c.startOperators()
+			c := startCluster(t, name)
 			s := c.bootstrap()
 
 			step := func(name string, test func(*source)) {
@@ -59,6 +52,19 @@ func TestClusters(t *testing.T) {
 			fmt.Print(summary)
 		})
 	}
+}
+
+// startCluster starts a cluster without Flux, as Terraform leaves it.
+func startCluster(t *testing.T, name string) *cluster {
+	c := newCluster(t, name)
+	talos := readMachineConfig(c.settings.text("ENVIRONMENT"))
+	c.startControlPlane(talos)
+	c.startServices()
+	c.startNodes(talos)
+	c.startTalos(talos)
+	c.startHelm()
+	c.startOperators()
+	return c
 }
 
 // startOperators starts the stand-ins for operators whose pods run nothing.

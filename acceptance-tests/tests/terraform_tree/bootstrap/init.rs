@@ -1,0 +1,79 @@
+//! One file has the user's values, and everything else follows from it.
+
+use insta::assert_snapshot;
+use serde_json::Value as Json;
+use test_support::program;
+
+use super::fork::Fork;
+
+/// Returns the findings of the rule `generated`, as `FILE:LINE`.
+async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
+    let tools = program("kustomize").parent().unwrap().display().to_string();
+    let output = fork.run(&format!("PATH=$PATH:{tools} flux inferadb validate {cluster} --output json 2> /dev/null")).await.output;
+    let report: Json = serde_json::from_str(&output).unwrap();
+    let findings = report["findings"].as_array().unwrap().iter().filter(|finding| finding["rule"] == "generated");
+    findings.map(|finding| finding["file"].as_str().unwrap().to_owned()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Helm, kustomize and Python"]
+async fn generates_everything_from_one_file() {
+    let fork = Fork::without_terraform().await;
+    let options = "--domain example.org --no-tailscale --admin-cidrs 198.51.100.0/24,203.0.113.7/32";
+    assert_snapshot!(fork.init("production", options).await, @"");
+    assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
+    fork.run("terraform fmt -check -recursive terraform").await.succeeds();
+    assert_eq!(fork.run("flux inferadb init production").await.succeeds(), "All files of production are up to date.\n");
+    let placeholders = fork.run("grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' flux/clusters/prod-*").await;
+    assert_eq!(placeholders.output, "");
+
+    // With only that file, a clone of the original gets the same result.
+    let script = "git checkout -q HEAD~1 -- flux terraform && git rm -qf terraform/*/production/generated.auto.tfvars && \
+                  flux inferadb init production --image-tag v1.0.0 > /dev/null && git add --all && git status --porcelain";
+    assert_eq!(fork.run(script).await.succeeds(), "");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Helm, kustomize and Python"]
+async fn validate_finds_each_stale_file() {
+    let fork = Fork::without_terraform().await;
+    fork.init("trial", "").await;
+    assert_eq!(stale_files(&fork, "trial-nyc1").await, Vec::<String>::new());
+    let (file, settings) = ("environments/trial.yaml", "flux/clusters/trial-nyc1/cluster-settings.yaml");
+    let variables = "terraform/environments/trial/generated.auto.tfvars";
+    fork.replace(file, "127.0.0.0/8", "203.0.113.0/24");
+    assert_eq!(stale_files(&fork, "trial-nyc1").await, [settings, variables]);
+    fork.run("flux inferadb init trial").await.succeeds();
+
+    let (instance, backend) = ("flux/clusters/trial-nyc1/flux-system/flux-instance.yaml", "terraform/accounts/trial/backend.tf");
+    fork.replace(instance, "deploy.git", "other.git");
+    fork.run(&format!("rm {backend}")).await.succeeds();
+    assert_eq!(stale_files(&fork, "trial-nyc1").await, [instance, backend]);
+    fork.replace(file, "email:", "emial:");
+    assert_eq!(stale_files(&fork, "trial-nyc1").await, [file]);
+    fork.run(&format!("rm {file}")).await.succeeds();
+    assert_eq!(stale_files(&fork, "trial-nyc1").await, [variables]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Helm and Python"]
+async fn writes_nothing_unless_all_values_are_valid() {
+    let fork = Fork::without_terraform().await;
+    let values = "--image-repository ghcr.io/example --allowed-client-cidrs 203.0.113.7/32 --email ops@example.com";
+    let mut errors = String::new();
+    for arguments in [
+        "trial".to_owned(),
+        format!("trial {values} --domain example.com"),
+        format!("trial {values} --git-url https://me:planted@example.com/deploy.git"),
+        format!("trial {values} --image-tag ledger=v1"),
+        format!("staging {values} --domain example.com --no-tailscale"),
+    ] {
+        let ended = fork.run(&format!("flux inferadb init {arguments}")).await;
+        assert_eq!(ended.code, Some(2), "{}", ended.output);
+        errors += &ended.output;
+    }
+    assert_snapshot!(errors, @"");
+    assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
+    let linked = fork.run(&format!("mkdir ~/outside; ln -s ~/outside environments; flux inferadb init trial {values}")).await;
+    assert_eq!((linked.code, fork.run("ls ~/outside").await.output.as_str()), (Some(2), ""));
+}
