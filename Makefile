@@ -70,8 +70,9 @@ drill-programs:
 	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
 
 dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data (STEP=clean-up after a kill)
-	@$(XTASK) tools helm
-	@exports=$$(scripts/mirror.sh) && eval "$$exports" && $(TOOLS) exec scripts/dr-drill.sh $(STEP)
+	@$(MAKE) --no-print-directory drill-programs
+	@exports=$$(INFERADB_PROVIDER=.build/drill/terraform-provider-inferadb scripts/mirror.sh) && eval "$$exports" && \
+		PATH="$(CURDIR)/.build/drill:$$PATH" exec scripts/dr-drill.sh $(STEP)
 
 bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour
 	@$(XTASK) tools --optimized kustomize kubectl flate terraform-provider-time machinery

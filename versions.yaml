@@ -234,7 +234,7 @@ aws_cli:
   preferred: 2.36.7
   source: aws/aws-cli 2.36.7; docker/Dockerfile adds jq to the image (July 2026)
 
-# The registry of scripts/dev-flux.sh.
+# The registry from which dev reads the working tree.
 registry:
   preferred: 3.1.2
   source: docker-library/official-images, library/registry (November 2026)

@@ -7,7 +7,7 @@ usage() {
   cat <<'TEXT'
 Adds the region sfo1 to staging, replicates the database to it, compares the data, and deletes the region again, also after a failure.
 It applies staging without asking, but only plans that create or delete this region and change nothing else.
-You need its AWS credentials, the tailnet, Terraform, kubectl, Helm and jq.
+You need its AWS credentials, the tailnet, Terraform, kubectl, Helm, jq and flux-inferadb.
 
 usage: scripts/dr-drill.sh [clean-up]
 
@@ -103,7 +103,7 @@ fi
 
 apply_only create -var-file=drill.tfvars
 connect
-scripts/flux-bootstrap.sh staging-sfo1
+TF_BIN=${TERRAFORM:-terraform} INFERADB_PROVIDER=$provider flux-inferadb bootstrap staging sfo1 --only flux --yes
 kubectl --namespace fdb-dr wait deployment/dr-agent --for create --timeout 45m
 kubectl --namespace flux-system wait kustomization/database --for condition=Ready --timeout 30m
 kubectl --namespace fdb-dr rollout status deployment/dr-agent --timeout 15m

@@ -1,4 +1,4 @@
-# Inputs of docs/cost-estimation.md. After a change, run `make docs`.
+# Inputs of `flux inferadb bootstrap` and docs/cost-estimation.md. After a change, run `make docs`.
 
 # AWS' list prices in US dollars for Linux in us-east-1 and us-west-2, from the end of 2024.
 instance_types:
@@ -24,8 +24,8 @@ gb:
   between_regions: 0.02
   internet: 0.09
 
-# GB in each region, for transfers per month. These are guesses.
+# GB in each region, for transfers per month. These are guesses. `secrets` is their number.
 usage:
-  trial: { backups: 0, observability: 0, nat_gateway: 0, between_zones: 0, internet: 10 }
-  staging: { backups: 500, observability: 400, nat_gateway: 100, between_zones: 500, internet: 50 }
-  production: { backups: 500, observability: 400, nat_gateway: 500, between_zones: 5000, internet: 500 }
+  trial: { backups: 0, observability: 0, nat_gateway: 0, between_zones: 0, internet: 10, secrets: 3 }
+  staging: { backups: 500, observability: 400, nat_gateway: 100, between_zones: 500, internet: 50, secrets: 14 }
+  production: { backups: 500, observability: 400, nat_gateway: 500, between_zones: 5000, internet: 500, secrets: 9 }

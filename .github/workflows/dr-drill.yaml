@@ -58,9 +58,6 @@ jobs:
       - name: Add the checksum of this build to the lock file
         run: terraform get && terraform providers lock -fs-mirror=../../../.build/mirror inferadb/inferadb
         working-directory: terraform/environments/staging
-      - run: printenv ACCOUNT_TFVARS >terraform/environments/staging/account.auto.tfvars
-        env:
-          ACCOUNT_TFVARS: ${{ vars.ACCOUNT_TFVARS }}
       - uses: tailscale/github-action@780049a30b6ff5c378a9e7b389d15ece7a204888 # v4.1.3
         with:
           oauth-client-id: ${{ vars.TAILSCALE_CLIENT_ID }}

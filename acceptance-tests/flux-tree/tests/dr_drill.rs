@@ -1,4 +1,4 @@
-//! `scripts/dr-drill.sh`. `fake-database/recorder` plays Terraform, the provider, kubectl and the script that installs Flux.
+//! `scripts/dr-drill.sh`. `fake-database/recorder` plays Terraform, the provider, kubectl and the Flux plugin.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -13,7 +13,7 @@ use crate::database_scripts::World;
 const STEPS: [&str; 7] = [
     "plan -input=false -detailed-exitcode",
     "/plan: create",
-    "flux-bootstrap.sh staging-sfo1",
+    "flux-inferadb bootstrap staging sfo1 --only flux",
     "fdbdr start",
     "dr-verify.sh",
     "fdbdr abort --cleanup",
@@ -58,7 +58,7 @@ fn drill(staging: &Staging<'_>, arguments: &[&str], failing: &str) -> (bool, Vec
     let scripts = world.path("scripts");
     fs::create_dir(&scripts).unwrap();
     symlink(repository().join("scripts/dr-drill.sh"), scripts.join("dr-drill.sh")).unwrap();
-    for name in ["flux-bootstrap.sh", "kubectl", "provider", "terraform"] {
+    for name in ["flux-inferadb", "kubectl", "provider", "terraform"] {
         symlink(repository().join("acceptance-tests/flux-tree/tests/fake-database/recorder"), scripts.join(name)).unwrap();
     }
     let output = Command::new(scripts.join("dr-drill.sh"))

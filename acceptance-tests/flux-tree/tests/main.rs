@@ -10,7 +10,6 @@
 mod apps;
 mod aws;
 mod backup_credentials;
-mod bootstrap;
 mod clusters;
 mod database;
 mod database_scripts;

@@ -25,21 +25,18 @@ async fn add_and_remove_a_region() {
     let regions_before = fs::read_to_string(tree.path().join("terraform/environments/staging/regions.tf")).unwrap();
     let values_before = fs::read_to_string(tree.path().join(VALUES)).unwrap();
     let commands = commands(&page);
-    // The sandbox's routers read no auth key, so the commands that store it do not run.
-    let [new_region, _read, put_parameter, init, apply, output, apply_without, remove_files] = commands.as_slice() else {
+    let [new_region, bootstrap, apply_without, remove_files] = commands.as_slice() else {
         panic!("the page has other commands: {commands:#?}")
     };
-    let values = read(VALUES);
-    let parameter = values.split_once("auth_key_parameter = \"").unwrap().1.split('"').next().unwrap();
-    assert!(put_parameter.contains(&format!("--region eu-west-2 --name {parameter} ")), "{put_parameter}");
+    // What `bootstrap` does with Terraform. The module `bootstrap` tests the rest.
+    let [init, apply, output] = &["init", "apply", "output -json cluster_settings"]
+        .map(|command| format!("terraform -chdir=terraform/environments/staging {command}"));
 
     let arguments = new_region.strip_prefix("flux inferadb ").unwrap().split(' ');
     let created = Command::new(built("flux-inferadb")).args(arguments).arg("--repo").arg(tree.path()).output().await.unwrap();
     assert!(created.status.success(), "{}", String::from_utf8_lossy(&created.stderr));
     let steps = String::from_utf8(created.stdout).unwrap();
-    for command in [put_parameter, init, apply, output] {
-        assert!(steps.contains(&format!("$ {command}\n")), "new-region does not print `{command}`: {steps}");
-    }
+    assert!(steps.contains(&format!("$ {bootstrap}\n")), "new-region does not print `{bootstrap}`: {steps}");
     // The page shows the generated files.
     for block in fenced_blocks(&page, "hcl") {
         let path = block.lines().next().unwrap().trim_start_matches("# ");

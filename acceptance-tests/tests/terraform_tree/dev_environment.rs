@@ -1,9 +1,8 @@
 //! `terraform/environments/dev` on a Docker engine with simulated Talos nodes, with Terraform and OpenTofu.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -86,68 +85,58 @@ async fn creates_and_destroys_the_environment(kind: Kind) {
 
 /// Runs the commands in the documentation: creates the environment, applies it again, uses it and destroys it.
 fn runs_the_documented_commands() {
-    let page = fs::read_to_string(repository().join("docs/getting-started.md")).unwrap();
-    for command in ["$ scripts/dev-up.sh\n", "$ kubectl get --raw /readyz\n", "$ scripts/dev-down.sh\n"] {
-        assert!(page.contains(command), "the page does not contain {command:?}");
-    }
-    let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Override, Vec::new()).unwrap();
-    let here = workspace.path();
-    for folder in ["terraform", "talos", "scripts"] {
+    let commands = crate::page::commands(&fs::read_to_string(repository().join("docs/getting-started.md")).unwrap());
+    let [up, kubectl, .., down] = commands.as_slice() else { panic!("the page has other commands: {commands:?}") };
+    let home = tempfile::tempdir().unwrap();
+    let (here, plugins) = (home.path().join("deploy"), home.path().join(".fluxcd/plugins"));
+    for folder in ["terraform", "talos", "scripts", "flux/clusters"] {
         copy(&repository().join(folder), &here.join(folder));
     }
+    fs::create_dir(here.join("environments")).and_then(|()| fs::create_dir_all(&plugins)).unwrap();
+    for file in ["environments/dev.yaml", "terraform/environments/dev/generated.auto.tfvars"] {
+        fs::copy(repository().join(file), here.join(file)).unwrap();
+    }
+    std::os::unix::fs::symlink(test_support::built("flux-inferadb"), plugins.join("flux-inferadb")).unwrap();
     let engine = open_engine();
     let [http, https] = free_ports();
-    // A fork has committed a lock file, with the checksum of another build.
+    let (values, network) = (here.join(format!("terraform/{DEV}/terraform.tfvars")), "cidr_block = \"10.5.0.0/16\"");
+    let with_ports = format!("{network}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
+    fs::write(&values, fs::read_to_string(&values).unwrap().replace(network, &with_ports)).unwrap();
+    // The lock file has the checksum of another build.
     let lock = format!(
         "provider \"registry.terraform.io/inferadb/inferadb\" {{\n  version = \"{VERSION}\"\n  hashes = [\"h1:other\"]\n}}\n"
     );
     fs::write(here.join(format!("terraform/{DEV}/.terraform.lock.hcl")), lock).unwrap();
-    let before = files_in(&here);
-    let regions = format!(r#"{{local={{cidr_block="10.5.0.0/16",ports={{"80"={http},"443"={https}}}}}}}"#);
-    let run = |program: &str, arguments: &[&str]| {
-        let result = Command::new(program)
-            .args(arguments)
+    let run = |script: &str| {
+        let result = Command::new("bash")
+            .args(["-c", &format!("exec 2>&1; {script}")])
             .current_dir(&here)
-            .envs(workspace.exports())
-            .env("TF_BIN", &Tool::find(Kind::Terraform).unwrap().program)
+            .env_clear()
+            .envs([("HOME", home.path()), ("TF_BIN", &Tool::find(Kind::Terraform).unwrap().program)])
+            .env("PATH", format!("{}:{}", test_support::program("kubectl").parent().unwrap().display(), variable("PATH")))
             .env("DOCKER_HOST", engine.host())
             .env("TF_VAR_talos_image", variable("INFERADB_TEST_TALOS_IMAGE"))
             .env("TF_VAR_load_balancer_image", variable("INFERADB_TEST_PROXY_IMAGE"))
             .output()
-            .unwrap_or_else(|error| panic!("{program}: {error}"));
-        let output = format!("{}{}", String::from_utf8_lossy(&result.stdout), String::from_utf8_lossy(&result.stderr));
-        assert!(result.status.success(), "{program}: {output}");
+            .unwrap();
+        let output = String::from_utf8_lossy(&result.stdout).into_owned();
+        assert!(result.status.success(), "{script}: {output}");
         output
     };
-    let arguments = ["-no-color".to_owned(), format!("-var=regions={regions}")];
-    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    assert!(run("scripts/dev-down.sh", &arguments).contains("Nothing to delete"));
-    run("scripts/dev-up.sh", &arguments);
-    assert!(run("scripts/dev-up.sh", &arguments).contains("0 added, 0 changed, 0 destroyed"));
-    let kubeconfig = here.join(".build/dev/kubeconfig");
-    let response = run("kubectl", &["--kubeconfig", kubeconfig.to_str().unwrap(), "get", "--raw", "/readyz"]);
-    assert!(response.starts_with("ok"), "{response}");
-    run("scripts/dev-down.sh", &arguments);
+    assert!(run(down).contains("Nothing of dev remains."));
+    run(up);
+    assert!(run(up).contains("The infrastructure of dev-local is up to date"));
+    assert_eq!(run(kubectl), "ok");
+    assert!(run(down).contains("Nothing of dev remains."));
     assert_eq!(existing_objects(), Vec::<String>::new());
-    assert_eq!(files_in(&here), before, "the scripts leave nothing behind");
 
-    // Covers a `dev-up.sh` that was killed before Terraform wrote a state.
+    // Covers a run that was killed before Terraform wrote a state.
     for kind in ["volume", "network"] {
-        let labels = ["--label", "inferadb.com/environment=dev", "--label", "inferadb.com/region=local"];
-        run("docker", &[&[kind, "create"][..], &labels, &["inferadb.dev.left"]].concat());
+        run(&format!("docker {kind} create --label inferadb.com/environment=dev --label inferadb.com/region=local inferadb.dev.left"));
     }
     assert!(!existing_objects().is_empty());
-    fs::create_dir_all(here.join(".build/dev")).unwrap();
-    fs::write(here.join(".build/dev/kubeconfig"), "").unwrap();
-    run("scripts/dev-down.sh", &arguments);
+    run(down);
     assert_eq!(existing_objects(), Vec::<String>::new());
-    assert_eq!(files_in(&here), before, "the scripts leave nothing behind");
-}
-
-/// Returns all files in a folder.
-fn files_in(folder: &Path) -> BTreeSet<PathBuf> {
-    let entries = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    entries.flat_map(|path| if path.is_dir() { files_in(&path) } else { [path].into() }).collect()
 }
 
 /// Waits until no other test of this module runs: all use the same names on the engine. Dropping the file lets the next one

@@ -1,7 +1,7 @@
 //! The values that tests use instead of those of a user's account.
 
 /// The file with the user's own values. It overrides `terraform.tfvars`.
-pub(crate) const FILE: &str = "account.auto.tfvars";
+pub(crate) const FILE: &str = "generated.auto.tfvars";
 
 /// Terraform connects from loopback, not through the subnet routers.
 pub(crate) const LOOPBACK: &str = r#"["127.0.0.0/8"]"#;

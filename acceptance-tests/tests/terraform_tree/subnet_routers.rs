@@ -14,7 +14,7 @@ async fn user_data() -> String {
     let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap();
     let template = repository().join("terraform/modules/tailscale-subnet-router/start.sh.tftpl");
     let configuration = format!(
-        "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", auth_key_parameter = \"/test/key\", \
+        "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", auth_key_secret = \"test/key\", \
          routes = \"10.10.0.0/16\", tags = \"tag:subnet-router\" }})\n}}\n",
         template = template.display().to_string()
     );
@@ -60,7 +60,7 @@ async fn router_joins_after_its_auth_key_is_created() {
         fake_program(directory.path(), name, "");
     }
     fake_program(directory.path(), "curl", "echo us-east-1");
-    fake_program(directory.path(), "aws", &format!("cat {path}/parameter"));
+    fake_program(directory.path(), "aws", &format!("cat {path}/secret"));
     fake_program(directory.path(), "tailscale", &format!("cp {path}/tailscale-auth-key {path}/used-key"));
     let run = async || {
         let mut shell = Command::new("bash");
@@ -71,14 +71,14 @@ async fn router_joins_after_its_auth_key_is_created() {
 
     assert!(!run().await.status.success(), "joined without an auth key");
     assert!(!joined.exists() && !key.exists());
-    fs::write(directory.path().join("parameter"), "tskey-test\n").unwrap();
+    fs::write(directory.path().join("secret"), r#"{"auth_key": "tskey-test"}"#).unwrap();
     let output = run().await;
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     assert!(joined.exists() && !key.exists(), "the auth key must be deleted");
     assert_eq!(fs::read_to_string(directory.path().join("used-key")).unwrap(), "tskey-test\n");
     let log = fs::read_to_string(directory.path().join("log")).unwrap();
     assert_eq!(log.matches("tailscale up ").count(), 1, "{log}");
-    for argument in ["--region us-east-1", "--name /test/key", "--advertise-routes=10.10.0.0/16", "--hostname=test-a"] {
+    for argument in ["--region us-east-1", "--secret-id test/key", "--advertise-routes=10.10.0.0/16", "--hostname=test-a"] {
         assert!(log.contains(argument), "{argument}: {log}");
     }
 }

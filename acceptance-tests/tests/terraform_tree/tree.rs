@@ -245,7 +245,7 @@ fn name(path: &Path) -> String {
 /// credentials.
 fn is_users(name: &str) -> bool {
     let parts = [".tfstate", ".tfplan", ".auto.tfvars", "override.tf"];
-    [".", "backend.tf", "kubeconfig", "talosconfig"].iter().any(|start| name.starts_with(start))
+    [".", "backend.tf", "terraform.d", "kubeconfig", "talosconfig"].iter().any(|start| name.starts_with(start))
         || parts.iter().any(|part| name.contains(part))
 }
 
@@ -270,7 +270,7 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 fn copies_have_no_files_of_the_user() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     for file in
-        ["main.tf", "backend.tf", "backend_override.tf", "account.auto.tfvars", ".terraform.lock.hcl", "terraform.tfstate"]
+        ["main.tf", "backend.tf", "backend_override.tf", "generated.auto.tfvars", ".terraform.lock.hcl", "terraform.tfstate"]
     {
         fs::write(from.path().join(file), "").unwrap();
     }

@@ -1,9 +1,4 @@
-# Create account.auto.tfvars next to this file, which Git ignores, with the values of your account:
-#
-#   allowed_account_ids = ["123456789012"]
-#   state_bucket        = "example-production-states"
-#   zone                = "example.com"
-#   delegations         = { "staging.example.com" = ["NAME_SERVER", …] }
+# `flux inferadb init production` adds your own values, which override these.
 
 environment = "production"
 zone        = "inferadb.com"

@@ -1,8 +1,4 @@
-# Create account.auto.tfvars next to this file, which Git ignores, with the values of your account:
-#
-#   allowed_account_ids = ["123456789012"]
-#   state_bucket        = "example-staging-states"
-#   zone                = "staging.example.com"
+# `flux inferadb init staging` adds your own values, which override these.
 
 environment = "staging"
 zone        = "staging.inferadb.com"

@@ -87,7 +87,7 @@ module "tailscale" {
   permissions_boundary = local.permissions_boundary
   routes               = [local.region_values[each.key].cidr_block]
   advertised_tags      = ["tag:subnet-router-${local.environment}"]
-  auth_key_parameter   = var.tailscale.auth_key_parameter
+  auth_key_secret      = var.tailscale.auth_key_secret
 }
 
 # terraform/accounts activates the cost allocation tag.

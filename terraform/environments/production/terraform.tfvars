@@ -1,12 +1,6 @@
 # Values of production. If you change them, run `make docs` to update docs/environment-parity.md.
 
-# Create account.auto.tfvars next to this file, which Git ignores, with the values of your account:
-#
-#   allowed_account_ids = ["123456789012"]
-#   etcd_snapshots      = { bucket = "inferadb-production-etcd-snapshots" }
-#
-# It overrides this file, so also set `dns_zone`, `costs` and, if the bucket names are taken, `bucket_prefix`. See
-# terraform/README.md.
+# `flux inferadb init production` adds your own values, which override these.
 
 regions = {
   nyc1 = { cidr_block = "10.10.0.0/16", pod_cidr = "10.110.0.0/16", service_cidr = "10.210.0.0/16", failover = "PRIMARY" }
@@ -56,7 +50,7 @@ settings = {
 
 observability_retention_days = { logs = 30, traces = 7, metrics = 365 }
 
-tailscale = { auth_key_parameter = "/inferadb/production/tailscale" }
+tailscale = { auth_key_secret = "inferadb/production/tailscale-router" }
 
 costs = {
   monthly_limit = 9300

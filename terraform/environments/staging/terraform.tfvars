@@ -1,13 +1,7 @@
 # Values of staging. If you change them, run `make docs` to update docs/environment-parity.md.
 # For a disaster recovery drill, `-var-file=drill.tfvars` adds a second region.
 
-# Create account.auto.tfvars next to this file, which Git ignores, with the values of your account:
-#
-#   allowed_account_ids = ["123456789012"]
-#   etcd_snapshots      = { bucket = "inferadb-staging-etcd-snapshots" }
-#
-# It overrides this file, so also set `dns_zone`, `costs` and, if the bucket names are taken, `bucket_prefix`. See
-# terraform/README.md.
+# `flux inferadb init staging` adds your own values, which override these.
 
 regions = {
   nyc1 = { cidr_block = "10.30.0.0/16", pod_cidr = "10.130.0.0/16", service_cidr = "10.230.0.0/16", failover = "PRIMARY" }
@@ -56,7 +50,7 @@ settings = {
 
 observability_retention_days = { logs = 30, traces = 7, metrics = 90 }
 
-tailscale = { auth_key_parameter = "/inferadb/staging/tailscale" }
+tailscale = { auth_key_secret = "inferadb/staging/tailscale-router" }
 
 costs = {
   monthly_limit = 1300

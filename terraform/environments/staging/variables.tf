@@ -256,9 +256,9 @@ variable "deletion_protection" {
 }
 
 variable "tailscale" {
-  description = "Tailscale subnet routers in each region, or `null` for none. `auth_key_parameter` is the name of a SecureString parameter in AWS Systems Manager with the tailnet's auth key. Create it by hand in each region."
+  description = "Tailscale subnet routers in each region, or `null` for none. `auth_key_secret` is the name of a secret in AWS Secrets Manager with the tailnet's auth key. `flux inferadb bootstrap` stores it in each region."
   type = object({
-    auth_key_parameter = string
+    auth_key_secret = string
   })
   default = null
 }

@@ -62,8 +62,8 @@ resource "aws_iam_role_policy" "auth_key" {
     Version = "2012-10-17"
     Statement = [{
       Effect   = "Allow"
-      Action   = "ssm:GetParameter"
-      Resource = "arn:aws:ssm:*:*:parameter${var.auth_key_parameter}"
+      Action   = "secretsmanager:GetSecretValue"
+      Resource = "arn:aws:secretsmanager:*:*:secret:${var.auth_key_secret}-??????"
     }]
   })
 }
@@ -101,10 +101,10 @@ resource "aws_instance" "this" {
 
   user_data_replace_on_change = true
   user_data = templatefile("${path.module}/start.sh.tftpl", {
-    hostname           = "${var.name}-${each.key}"
-    auth_key_parameter = var.auth_key_parameter
-    routes             = join(",", var.routes)
-    tags               = join(",", var.advertised_tags)
+    hostname        = "${var.name}-${each.key}"
+    auth_key_secret = var.auth_key_secret
+    routes          = join(",", var.routes)
+    tags            = join(",", var.advertised_tags)
   })
 
   tags = merge(var.tags, { Name = "${var.name}-${each.key}" })

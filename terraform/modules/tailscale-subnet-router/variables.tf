@@ -50,13 +50,13 @@ variable "routes" {
   }
 }
 
-variable "auth_key_parameter" {
-  description = "Name of the SecureString parameter in AWS Systems Manager with the tailnet's auth key, in the routers' region. Create it by hand, so that the key is not in the state. The key must be reusable, tagged and, if the tailnet requires device approval, pre-approved."
+variable "auth_key_secret" {
+  description = "Name of the secret in AWS Secrets Manager whose JSON property `auth_key` is the tailnet's auth key, in the routers' region. Terraform does not create it, so that the key is not in the state. The key must be reusable, tagged and, if the tailnet requires device approval, pre-approved."
   type        = string
 
   validation {
-    condition     = can(regex("^(/[A-Za-z0-9_.-]+)+$", var.auth_key_parameter)) && !startswith(var.auth_key_parameter, "/tskey-")
-    error_message = "`auth_key_parameter` must be the parameter's name, such as `/inferadb/production/tailscale`, not the auth key."
+    condition     = can(regex("^[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$", var.auth_key_secret)) && !startswith(var.auth_key_secret, "tskey-")
+    error_message = "`auth_key_secret` must be the secret's name, such as `inferadb/production/tailscale-router`, not the auth key."
   }
 }
 

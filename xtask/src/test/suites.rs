@@ -44,6 +44,7 @@ const CONTROL_PLANE: &[&str] = &[
 pub(super) const SUITES: &[Suite] = &[
     suite("main", Runner::Nextest("all() - {live} - {slow} - ({opentofu} - {smoke})"), 20, &[]),
     suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
+    suite("bootstrap", Runner::Nextest("{live} & {bootstrap}"), 10, CONTROL_PLANE),
     suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
     suite("flux-live", Runner::FluxLive, 4, CONTROL_PLANE),
     suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),

@@ -185,7 +185,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[],
     ),
     component("aws_cli", &[Image("public.ecr.aws/aws-cli/aws-cli")], &[]),
-    component("registry", &[Text("scripts/dev-flux.sh", "^registry_version={version}")], &[]),
+    component("registry", &[Text("flux/plugins/inferadb/operations/src/deployment/dev_registry.rs", "REGISTRY_VERSION: &str = \"{version}\"")], &[]),
     component("trivy", &[Text(WORKFLOWS, r"uses: aquasecurity/setup-trivy@.*\n *with:\n *version: {version}")], &[]),
     component("terraform", &[Text(WORKFLOWS, "^ *terraform_version: {version}")], &[]),
     component("opentofu", &[], &[go_get!("tofu", "github.com/opentofu/opentofu")]),

@@ -25,7 +25,7 @@ spec:
     networkPolicy: false # its policies allow all egress; ours is in infrastructure/base/controllers/network-policies
   sync:
     kind: OCIRepository
-    url: oci://10.5.255.250:5000/inferadb-deploy # the registry of scripts/dev-flux.sh
+    url: oci://10.5.255.250:5000/inferadb-deploy # `flux inferadb bootstrap dev` starts this registry
     ref: dev
     path: flux/clusters/dev-local
   kustomize:

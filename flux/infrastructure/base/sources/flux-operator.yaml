@@ -1,4 +1,4 @@
-# scripts/flux-bootstrap.sh installs the same chart.
+# `flux inferadb bootstrap` installs the same chart.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: OCIRepository
 metadata:

@@ -1,4 +1,4 @@
-# Lets source-controller reach the registry of scripts/dev-flux.sh. A patch, because all rules of Flux must be in one object.
+# Lets source-controller reach the registry with the working tree. A patch, because all rules of Flux must be in one object.
 - op: add
   path: /specs/-
   value:

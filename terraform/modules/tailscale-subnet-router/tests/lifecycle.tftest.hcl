@@ -5,10 +5,10 @@ provider "aws" {
 }
 
 variables {
-  name               = "test-nyc1"
-  routes             = ["10.10.0.0/16", "10.244.0.0/16"]
-  auth_key_parameter = "/inferadb/test/tailscale"
-  advertised_tags    = ["tag:subnet-router-production"]
+  name            = "test-nyc1"
+  routes          = ["10.10.0.0/16", "10.244.0.0/16"]
+  auth_key_secret = "inferadb/test/tailscale-router"
+  advertised_tags = ["tag:subnet-router-production"]
 }
 
 run "network" {

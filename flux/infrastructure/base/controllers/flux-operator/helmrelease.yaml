@@ -1,5 +1,4 @@
-# Adopts the release that scripts/flux-bootstrap.sh installs. The script reads `values` from this file: keep them last, and
-# without variables.
+# Adopts the release that `flux inferadb bootstrap` installs with these `values`. Use no variables in them.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -31,7 +31,7 @@ fn copy(from: &Path, repo: &Repo, to: &str) {
     }
     for entry in std::fs::read_dir(from).unwrap() {
         let name = entry.as_ref().unwrap().file_name().into_string().unwrap();
-        if !matches!(name.as_str(), ".terraform" | ".terraform.lock.hcl" | "plugins" | "account.auto.tfvars") {
+        if !matches!(name.as_str(), ".terraform" | ".terraform.lock.hcl" | "plugins" | "generated.auto.tfvars" | "terraform.d") {
             copy(&entry.unwrap().path(), repo, &format!("{to}/{name}"));
         }
     }
@@ -164,9 +164,8 @@ fn adds_a_region_that_builds_and_validates() {
     let steps = ran.out.split("\nNext steps:\n").nth(1).unwrap();
     for step in [
         "1. Check that your AWS account",
-        "   $ aws ssm put-parameter --region eu-west-2 --name /inferadb/staging/tailscale --type SecureString",
-        "   $ terraform -chdir=terraform/environments/staging apply\n",
-        "   $ KUBECONFIG=$PWD/kubeconfig GIT_PASSWORD=$TOKEN scripts/flux-bootstrap.sh staging-lon1\n",
+        "docs/tailnet-policy.md",
+        "   $ flux inferadb bootstrap staging lon1\n",
     ] {
         assert!(steps.contains(step), "{step}: {steps}");
     }

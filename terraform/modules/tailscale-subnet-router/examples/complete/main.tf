@@ -17,12 +17,12 @@ variable "subnet_ids" {
 module "routers" {
   source = "../.."
 
-  name               = "production-nyc1"
-  network_id         = var.network_id
-  subnet_ids         = var.subnet_ids
-  routes             = ["10.10.0.0/16"]
-  auth_key_parameter = "/inferadb/production/tailscale"
-  advertised_tags    = ["tag:subnet-router-production"]
+  name            = "production-nyc1"
+  network_id      = var.network_id
+  subnet_ids      = var.subnet_ids
+  routes          = ["10.10.0.0/16"]
+  auth_key_secret = "inferadb/production/tailscale-router"
+  advertised_tags = ["tag:subnet-router-production"]
 }
 
 output "instance_ids" {

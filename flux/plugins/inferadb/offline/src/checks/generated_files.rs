@@ -2,6 +2,7 @@
 
 use super::{Checker, Violation};
 use crate::environment::{Environment, EnvironmentError};
+use crate::fleet::Applier;
 use crate::location::Location;
 
 pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
@@ -16,7 +17,7 @@ pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         };
         let problems = problems.unwrap_or_else(|error| vec![(Location { file, line: 1 }, error.to_string())]);
         for cluster in checker.context.clusters {
-            let is_member = cluster.appliers().flat_map(|applier| applier.objects()).any(|object| {
+            let is_member = cluster.appliers().flat_map(Applier::objects).any(|object| {
                 object.name() == "cluster-settings" && object.0["data"]["ENVIRONMENT"] == name
             });
             let Some(root) = cluster.appliers().next().filter(|_| is_member) else { continue };

@@ -8,6 +8,8 @@ use crate::fleet::Cluster;
 use crate::process::Program;
 
 const REGISTRY_VERSION: &str = "3.1.2";
+/// In the order of their deletion.
+const KINDS: [&str; 3] = ["container", "volume", "network"];
 const PORT_VARIABLE: &str = "DEV_REGISTRY_PORT";
 
 fn docker(command: &str) -> Program {
@@ -67,22 +69,45 @@ pub(crate) async fn push(deployment: &Deployment, cluster: &Cluster, url: &str, 
 
 /// Deletes the registry. A network can only be deleted when no container uses it.
 pub(crate) async fn delete(deployment: &Deployment) -> Result<()> {
-    delete_matching("container", &format!("name=^{}$", container(deployment))).await
+    delete_matching("container", &[format!("--filter=name=^{}$", container(deployment))]).await
 }
 
-/// Deletes what a killed apply has left outside the state.
+/// Returns whether Docker has objects of the environment. A killed apply leaves some outside the state.
+pub(crate) async fn has_leftovers(deployment: &Deployment) -> Result<bool> {
+    for kind in KINDS {
+        if !list(kind, &own_label(deployment)).await?.is_empty() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Deletes all objects of the environment.
 pub(crate) async fn delete_leftovers(deployment: &Deployment) -> Result<()> {
-    for kind in ["container", "volume", "network"] {
-        delete_matching(kind, &format!("label=inferadb.com/environment={}", deployment.name())).await?;
+    for kind in KINDS {
+        delete_matching(kind, &own_label(deployment)).await?;
     }
     Ok(())
 }
 
-async fn delete_matching(kind: &str, filter: &str) -> Result<()> {
-    let (list, delete): (&[&str], &[&str]) = if kind == "container" { (&["--all"], &["--force", "--volumes"]) } else { (&[], &[]) };
-    let ids = docker(kind).args(["ls", "--quiet", "--filter", filter]).args(list).output().await?;
-    if ids.expose().is_empty() {
+fn own_label(deployment: &Deployment) -> Vec<String> {
+    vec![format!("--filter=label=inferadb.com/environment={}", deployment.name()), "--filter=label=inferadb.com/region=local".to_owned()]
+}
+
+async fn list(kind: &str, filters: &[String]) -> Result<Vec<String>> {
+    // Without the CLI, no registry was started. `destroy` then lists what the provider finds.
+    if inferadb_offline::find_on_path("docker").is_none() {
+        return Ok(Vec::new());
+    }
+    let ids = docker(kind).args(["ls", "--quiet"]).args(filters).args((kind == "container").then_some("--all")).output().await?;
+    Ok(ids.expose().lines().map(str::to_owned).collect())
+}
+
+async fn delete_matching(kind: &str, filters: &[String]) -> Result<()> {
+    let ids = list(kind, filters).await?;
+    if ids.is_empty() {
         return Ok(());
     }
-    docker(kind).arg("rm").args(delete).args(ids.expose().lines()).output().await.map(drop)
+    let options: &[&str] = if kind == "container" { &["--force", "--volumes"] } else { &[] };
+    docker(kind).arg("rm").args(options).args(ids).output().await.map(drop)
 }

@@ -46,10 +46,6 @@ impl Terraform {
         Self { tool: tool.clone(), folder, journal, work: work.to_owned(), name }
     }
 
-    pub(crate) fn folder(&self) -> &Path {
-        &self.folder
-    }
-
     fn command(&self, name: &str) -> Program {
         let program = Program::new(&self.tool.path).arg(name).current_dir(&self.folder).timeout(READ_TIMEOUT);
         self.tool.variables().into_iter().fold(program, |program, (name, value)| program.env(name, value))

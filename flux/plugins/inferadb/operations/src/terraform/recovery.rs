@@ -146,7 +146,9 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
     if let Some((_, text)) = plan.warnings.iter().find(|(address, text)| address.as_ref().is_some_and(is_created) && import_in(text).is_some()) {
         return Err(Error::new(text.clone()));
     }
-    let is_anonymous = |change: &&Change| ["aws_kms_key", "aws_instance", "aws_security_group"].contains(&change.kind.as_str());
+    let is_anonymous = |change: &&Change| {
+        ["aws_kms_key", "aws_instance"].contains(&change.kind.as_str()) || change.planned("name_prefix").is_some()
+    };
     for change in plan.changes.iter().filter(|change| change.action() == "create").filter(is_anonymous) {
         if started.contains_key(&change.address) {
             let text = format!(

@@ -53,10 +53,6 @@ impl Environment {
         Ok(Environment { name: name.to_owned(), folder, regions_file, values_file, modules })
     }
 
-    pub(super) fn folder(&self) -> &str {
-        &self.folder
-    }
-
     /// Returns the provider of the environment's regions, whose modules are in `regions/REGION/PROVIDER`.
     pub(super) fn provider(&self) -> Result<&str> {
         let source = self.regions_file.blocks("module").find_map(|block| block.body.get_attribute("source")?.value.as_str());
@@ -91,9 +87,9 @@ impl Environment {
         Ok(if self.regions()?.is_empty() { "PRIMARY" } else { "SECONDARY" })
     }
 
-    /// Returns the AWS parameter with Tailscale's auth key, if the environment uses Tailscale.
-    pub(super) fn auth_key_parameter(&self) -> Option<&str> {
-        string_entry(self.values_file.object("tailscale")?, "auth_key_parameter")
+    /// Returns whether the regions can have Tailscale's subnet routers.
+    pub(super) fn has_tailscale(&self) -> bool {
+        self.values_file.object("tailscale").is_some()
     }
 
     fn regions(&self) -> Result<Vec<RegionEntry<'_>>> {

@@ -63,7 +63,7 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
         cidr_blocks.pods,
         cidr_blocks.services,
         summary.join("\n"),
-        next_steps::describe(&environment, &region, &cluster_folder)
+        next_steps::describe(&environment, &region)
     ));
     Ok(Status::Success)
 }

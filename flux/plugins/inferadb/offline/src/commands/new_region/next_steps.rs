@@ -11,9 +11,9 @@ struct Step {
 }
 
 /// Returns a numbered list of steps with their commands.
-pub(super) fn describe(environment: &Environment, region: &Region, cluster_folder: &str) -> String {
+pub(super) fn describe(environment: &Environment, region: &Region) -> String {
     let mut out = "\nNext steps:\n".to_owned();
-    for (index, step) in steps(environment, region, cluster_folder).iter().enumerate() {
+    for (index, step) in steps(environment, region).iter().enumerate() {
         let _ = writeln!(out, "{}. {}", index + 1, step.instruction);
         for command in &step.commands {
             let _ = writeln!(out, "   $ {command}");
@@ -22,10 +22,8 @@ pub(super) fn describe(environment: &Environment, region: &Region, cluster_folde
     out
 }
 
-fn steps(environment: &Environment, region: &Region, cluster_folder: &str) -> Vec<Step> {
-    let (name, provider_region, folder) = (&region.name, &region.provider_region, environment.folder());
-    let cluster = cluster_folder.rsplit('/').next().unwrap_or(cluster_folder);
-    let environment_name = folder.rsplit('/').next().unwrap_or(folder);
+fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
+    let (name, provider_region) = (&region.name, &region.provider_region);
     let mut steps = Vec::new();
     let mut add = |instruction: String, commands: Vec<String>| steps.push(Step { instruction, commands });
     if region.provider == "aws" {
@@ -39,43 +37,12 @@ fn steps(environment: &Environment, region: &Region, cluster_folder: &str) -> Ve
             )],
         );
     }
-    if let Some(parameter) = environment.auth_key_parameter() {
-        add(
-            "Store Tailscale's auth key in the new region, and add the region's network to `autoApprovers` in Tailscale's access \
-             controls."
-                .to_owned(),
-            vec![
-                "read -rs AUTH_KEY".to_owned(),
-                format!(
-                    "aws ssm put-parameter --region {provider_region} --name {parameter} --type SecureString --overwrite --value \"$AUTH_KEY\""
-                ),
-            ],
-        );
+    if environment.has_tailscale() {
+        add("Add the region's network, pod and DNS addresses to the tailnet's policy: docs/tailnet-policy.md".to_owned(), Vec::new());
     }
     add(
-        "Commit the files, and create the region.".to_owned(),
-        vec![format!("terraform -chdir={folder} init"), format!("terraform -chdir={folder} apply")],
-    );
-    add(
-        format!(
-            "Print the cluster settings with the command below. If the values for {name} differ from \
-             {cluster_folder}/cluster-settings.yaml, update that file and commit it."
-        ),
-        vec![format!("terraform -chdir={folder} output -json cluster_settings")],
-    );
-    add(
-        "Get a kubeconfig for the new cluster. To find the program `terraform-provider-inferadb`, see docs/guides/cluster-access.md."
-            .to_owned(),
-        vec![format!(
-            "terraform-provider-inferadb kubeconfig {environment_name}/{}/{provider_region}/{name}/{cluster} --output kubeconfig",
-            region.provider
-        )],
-    );
-    add(
-        "Merge your commits. Set `TOKEN` to an access token for the Git repository (see \"Install Flux\" in flux/README.md). Then \
-         install Flux."
-            .to_owned(),
-        vec![format!("KUBECONFIG=$PWD/kubeconfig GIT_PASSWORD=$TOKEN scripts/flux-bootstrap.sh {cluster}")],
+        "Commit and push the files. Then create the region, with its secrets and Flux.".to_owned(),
+        vec![format!("flux inferadb bootstrap {} {name}", environment.name)],
     );
     steps
 }

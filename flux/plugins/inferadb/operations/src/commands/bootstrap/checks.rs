@@ -1,5 +1,6 @@
 //! Everything that can be checked before anything costs money. Each phase that runs adds its own checks.
 
+use inferadb_offline::output::print_warning;
 use inferadb_offline::{find_on_path, remote};
 
 use super::git::{self, Git};
@@ -17,6 +18,7 @@ pub(super) struct Checked {
     /// In the cloud region of the first cluster.
     pub(super) account: Account,
     pub(super) git: Git,
+    pub(super) has_images: bool,
     pub(super) secrets: Secrets,
     /// The clusters in which Flux is not installed yet.
     pub(super) without_flux: Vec<String>,
@@ -56,11 +58,18 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         delegation::check(run, domain, zone).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await?;
-    // Dev's database and controllers are useful without the services.
-    if run.includes(Phase::Ready) && !deployment.is_on_docker() {
-        images(run).await?;
+    let mut has_images = true;
+    if run.includes(Phase::Ready) {
+        match images(run).await {
+            // Dev's database and controllers are useful without the services.
+            Err(error) if deployment.is_on_docker() => {
+                print_warning(&format!("InferaDB's services will not start: {error}"));
+                has_images = false;
+            }
+            result => result?,
+        }
     }
-    Ok(Checked { account, git, secrets: secrets::prepare(run).await?, without_flux })
+    Ok(Checked { account, git, has_images, secrets: secrets::prepare(run).await?, without_flux })
 }
 
 async fn tools(run: &Run<'_>) -> Result<()> {

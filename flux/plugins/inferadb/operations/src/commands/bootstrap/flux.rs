@@ -69,17 +69,19 @@ pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuber
         install_operator(run, cluster, kubernetes, operator).await?;
     }
 
+    // Existing Secrets only change if this phase was requested by itself.
+    let replaces = run.args.only.is_some();
     // Flux needs this Secret even if nothing is encrypted. Files may be encrypted for the key that it has.
     let age = get(kinds::SECRET, "sops-age").await?;
     match (age_key().await?, age) {
-        (Some(key), age) if age.as_ref().is_none_or(|age| age.secret_value("age.agekey").is_none()) => {
+        (Some(key), age) if replaces || age.as_ref().is_none_or(|age| age.secret_value("age.agekey").is_none()) => {
             apply_secret(kubernetes, "sops-age", &[("age.agekey", key.expose())]).await?;
         }
         (None, None) => apply_secret(kubernetes, "sops-age", &[]).await?,
         _ => {}
     }
     if let (Some(name), Some((username, token))) = (instance.text("/spec/sync/pullSecret"), &git.credentials)
-        && (running.is_none() || run.args.only.is_some() || get(kinds::SECRET, name).await?.is_none())
+        && (running.is_none() || replaces || get(kinds::SECRET, name).await?.is_none())
     {
         apply_secret(kubernetes, name, &[("username", username), ("password", token.expose())]).await?;
     }

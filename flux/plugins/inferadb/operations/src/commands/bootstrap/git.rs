@@ -35,12 +35,11 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     let credentials = token.map(|token| (std::env::var("GIT_USERNAME").unwrap_or_else(|_| "git".to_owned()), token));
 
     let step = Step::start("Checking the Git repository");
-    let commit = match credentials.clone() {
-        Some(credentials) => read_as_flux(url, reference, credentials).await?,
-        None => {
-            let references = git(run, "ls-remote").args(["origin", reference]).output().await?;
-            references.expose().split_whitespace().next().map(str::to_owned)
-        }
+    let commit = if let Some(credentials) = credentials.clone() {
+        read_as_flux(url, reference, credentials).await?
+    } else {
+        let references = git(run, "ls-remote").args(["origin", reference]).output().await?;
+        references.expose().split_whitespace().next().map(str::to_owned)
     };
     let branch = reference.trim_start_matches("refs/heads/");
     let commit = commit.ok_or_else(|| Error::new(format!("{url} has no branch `{branch}`")).next("Push your commits to it."))?;

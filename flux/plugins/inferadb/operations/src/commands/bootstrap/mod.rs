@@ -164,7 +164,7 @@ pub(crate) async fn run(args: &BootstrapArgs) -> Result<Status> {
             }
         }
         // A standby serves no requests.
-        if run.includes(Phase::Smoke) && !cluster.is_standby() {
+        if run.includes(Phase::Smoke) && !cluster.is_standby() && checked.has_images {
             outcome.smoke.push(Box::pin(smoke_test(&run, cluster)).await?);
         }
     }
@@ -184,7 +184,11 @@ async fn approve(summary: &Summary, is_approved: bool) -> Result<()> {
 /// Repeats the test until it passes, and returns the last result.
 async fn smoke_test(run: &Run<'_>, cluster: &Cluster) -> Result<smoke::Outcome> {
     let step = Step::start(format!("Testing {}", cluster.name));
-    let target = Target::of(cluster, &run.args.target).await?;
+    let mut options = run.args.target.clone();
+    if let Some(port) = run.deployment.environment.variable("regions")[&cluster.region]["ports"]["443"].as_u64() {
+        options.connect_to = options.connect_to.or_else(|| format!("127.0.0.1:{port}").parse().ok());
+    }
+    let target = Target::of(cluster, &options).await?;
     let (started, timeout) = (std::time::Instant::now(), SMOKE_TIMEOUT.min(run.args.timeout));
     // The deadline is checked between attempts, so that each one deletes its user.
     let outcome = wait_until(&step, timeout + SMOKE_TIMEOUT, async || {

@@ -15,8 +15,6 @@ use crate::progress::{Poll, Step, wait_until};
 
 /// The name of the source, and of the Kustomization that creates the others.
 const ROOT: &str = "flux-system";
-/// The Kustomization that needs the optional secrets.
-const OPTIONAL: &str = "operations";
 const MESSAGE_LENGTH: usize = 300;
 
 pub(super) fn next_step(cluster: &Cluster) -> String {
@@ -56,8 +54,8 @@ pub(super) async fn wait(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernet
     let mut next = Some(ROOT.to_owned());
     while let Some(name) = next {
         let step = Step::start(format!("Waiting for {name}"));
-        let is_skipped = name == OPTIONAL && !checked.secrets.left_out.is_empty();
-        if !is_skipped {
+        let missing = missing_input(&name, checked);
+        if missing.is_none() {
             let check = async || {
                 let source = kubernetes.get(source, Some(NAMESPACE), ROOT).await?;
                 state(kubernetes, &name, source.as_ref().and_then(|source| source.text("/status/artifact/revision"))).await
@@ -67,13 +65,23 @@ pub(super) async fn wait(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernet
         done.push(name.clone());
         let list = async || kubernetes.list(kinds::KUSTOMIZATION, Some(NAMESPACE)).await.map(Poll::Done);
         next = first_in_order(&wait_until(&step, run.args.timeout, list).await?, &done);
-        if is_skipped {
-            step.print(&format!("! {name} cannot become ready without the secrets {}", checked.secrets.left_out.join(", ")));
+        if let Some(missing) = missing {
+            step.print(&format!("! {name} cannot become ready without {missing}"));
         } else {
             step.finish(format!("{name} is ready"));
         }
     }
     Ok(())
+}
+
+/// Returns what a Kustomization needs and the user has left out.
+fn missing_input(name: &str, checked: &Checked) -> Option<String> {
+    let secrets = &checked.secrets.left_out;
+    match name {
+        "operations" if !secrets.is_empty() => Some(format!("the secrets {}", secrets.join(", "))),
+        "apps" if !checked.has_images => Some("the images".to_owned()),
+        _ => None,
+    }
 }
 
 /// Returns a Kustomization that is not done, if possible one whose dependencies are.

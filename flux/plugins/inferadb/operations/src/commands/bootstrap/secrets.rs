@@ -49,7 +49,7 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
             && let Some(properties) = collect(run, &store, entry, asked, need).await?
         {
             secrets.new.push((entry.key, properties));
-        } else if need == Need::Optional {
+        } else if need == Need::Optional && entry.key != "fdb-dr" {
             secrets.left_out.push(entry.key);
         }
     }
@@ -60,7 +60,9 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let (environment, values) = (&run.deployment.environment, &run.deployment.values);
     let (need, is_used) = match key {
         "tailscale-router" => (Need::Required, values.has_tailscale(environment)),
-        "fdb-dr" => (Need::Required, run.deployment.clusters()?.into_iter().any(Cluster::is_standby)),
+        "fdb-dr" if run.deployment.clusters()?.into_iter().any(Cluster::is_standby) => (Need::Required, true),
+        // For the region of a drill.
+        "fdb-dr" => (Need::Optional, values.has_tailscale(environment)),
         "tailscale" => (Need::Optional, environment.declares("tailscale")),
         "etcd-snapshots" => (Need::Optional, environment.declares("etcd_snapshots")),
         "slack" | "pagerduty" => (Need::Optional, environment.name() == "production"),
