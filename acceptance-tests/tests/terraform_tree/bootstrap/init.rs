@@ -20,7 +20,20 @@ async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
 async fn generates_everything_from_one_file() {
     let fork = Fork::without_terraform().await;
     let options = "--domain example.org --no-tailscale --admin-cidrs 198.51.100.0/24,203.0.113.7/32";
-    assert_snapshot!(fork.init("production", options).await, @"");
+    assert_snapshot!(fork.init("production", options).await, @r"
+      wrote environments/production.yaml
+      wrote terraform/environments/production/generated.auto.tfvars
+      wrote terraform/environments/production/backend.tf
+      wrote terraform/accounts/production/generated.auto.tfvars
+      wrote terraform/accounts/production/backend.tf
+      wrote flux/clusters/prod-nyc1/cluster-settings.yaml
+      wrote flux/clusters/prod-nyc1/flux-system/flux-instance.yaml
+      wrote flux/clusters/prod-sfo1/cluster-settings.yaml
+      wrote flux/clusters/prod-sfo1/flux-system/flux-instance.yaml
+      wrote flux/apps/production/kustomization.yaml
+
+    Commit and push these files. Then run `flux inferadb bootstrap production`.
+    ");
     assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
     fork.run("terraform fmt -check -recursive terraform").await.succeeds();
     assert_eq!(fork.run("flux inferadb init production").await.succeeds(), "All files of production are up to date.\n");
@@ -72,7 +85,13 @@ async fn writes_nothing_unless_all_values_are_valid() {
         assert_eq!(ended.code, Some(2), "{}", ended.output);
         errors += &ended.output;
     }
-    assert_snapshot!(errors, @"");
+    assert_snapshot!(errors, @r"
+    error: `image_repository` is not set. Registry and path that contain the images engine, control and dashboard. Pass `--image-repository`.
+    error: trial has no setting `domain`. Use one of: account, git_url, image_repository, allowed_client_cidrs, email, admin_cidrs, permissions_boundary, shared_account, activate_cost_tag.
+    error: `git_url` is invalid. HTTPS URL of this Git repository, without credentials. Use a value such as `https://github.com/example/deploy.git`.
+    error: `ledger=v1` is not the tag of an image. Use `TAG` or `IMAGE=TAG`, where IMAGE is one of: engine, control, dashboard.
+    error: environments/staging.yaml: without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.
+    ");
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
     let linked = fork.run(&format!("mkdir ~/outside; ln -s ~/outside environments; flux inferadb init trial {values}")).await;
     assert_eq!((linked.code, fork.run("ls ~/outside").await.output.as_str()), (Some(2), ""));

@@ -155,7 +155,7 @@ async fn resume_after_each_kill(kind: Kind) {
         Kill::AtCall(Matcher::cloud("ec2", "RunInstances")),
         // A role for pods: the cluster is complete.
         Kill::AtCall(Matcher::cloud("iam", "CreateRole").with("RoleName", "trial-nyc1-external-secrets")),
-        Kill::AtOutput("trial-nyc1: flux-operator"),
+        Kill::AtOutput(": flux-operator\n"),
         Kill::AtOutput("Waiting for controllers"),
         Kill::AtOutput("Testing trial-nyc1"),
     ] {

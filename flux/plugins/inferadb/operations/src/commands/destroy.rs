@@ -73,9 +73,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let mut resources = Vec::new();
     if account.has_bucket || deployment.is_on_docker() {
         terraform.init(&deployment.provider, true).await?;
-        if terraform.was_interrupted(&step).await? {
-            terraform.recover_and_plan(&[], Adoption { zone: None, ..account.adoption() }, &step).await?;
-        }
+        terraform.recover(Adoption { zone: None, ..account.adoption() }, &step).await?;
         let plan = terraform.plan(&["-destroy".to_owned()]).await.map_err(|error| explain_protection(&deployment, error))?;
         resources.extend(plan.changes.iter().map(|change| (change.address.clone(), change.kind.clone())));
     }

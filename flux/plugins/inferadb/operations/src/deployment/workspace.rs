@@ -21,7 +21,10 @@ impl Workspace {
         DirBuilder::new().recursive(true).mode(0o700).create(&path).map_err(failed)?;
         let lock = File::create(path.join("lock")).map_err(failed)?;
         match lock.try_lock() {
-            Ok(()) => Ok(Self { root: root.to_owned(), path, _lock: lock }),
+            Ok(()) => {
+                delete_temporary_files(&path);
+                Ok(Self { root: root.to_owned(), path, _lock: lock })
+            }
             Err(TryLockError::WouldBlock) => {
                 Err(Error::new(format!("another command is working on {environment}")).next("Wait until it has ended."))
             }
@@ -53,6 +56,16 @@ impl Workspace {
     pub(crate) async fn delete_copy(&self) -> Result<()> {
         let copy = self.in_copy("");
         tokio::fs::remove_dir_all(&copy).await.map_err(|error| Error::file("delete", &copy, error))
+    }
+}
+
+/// Deletes the plans and kubeconfigs of a run that was killed.
+fn delete_temporary_files(folder: &Path) {
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let path = entry.path();
+        if entry.file_name().to_string_lossy().starts_with(".tmp") || path.extension().is_some_and(|it| it == "tfplan") {
+            let _ = fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path));
+        }
     }
 }
 

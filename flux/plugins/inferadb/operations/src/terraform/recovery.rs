@@ -31,7 +31,7 @@ pub(crate) struct Adoption<'a> {
 
 impl Terraform {
     /// Plans, after it has repaired what earlier runs left behind.
-    pub(crate) async fn recover_and_plan(&self, options: &[String], adoption: Adoption<'_>, step: &Step) -> Result<Plan> {
+    pub(crate) async fn recover_and_plan(&self, adoption: Adoption<'_>, step: &Step) -> Result<Plan> {
         let events = self.journal.read(step).await?;
         if !events.is_empty() {
             self.unlock(step).await?;
@@ -40,7 +40,7 @@ impl Terraform {
         let mut started = creations(&events);
         let mut zone = adoption.zone;
         for _ in 0..IMPORT_ROUNDS {
-            let plan = self.plan(options).await?;
+            let plan = self.plan(&[]).await?;
             let mut has_imported = false;
             for change in plan.changes.iter().filter(|change| change.action() == "create") {
                 let id = match started.get(&change.address) {
@@ -55,16 +55,22 @@ impl Terraform {
                 let import = ["import", "-input=false", "-no-color", &change.address, &id];
                 has_imported |= self.change_state(&import, step).await?.is_ok();
             }
+            if plan.is_empty() {
+                self.journal.close().await?;
+            }
             if !has_imported {
                 return check_leftovers(plan, &started);
             }
         }
-        self.plan(options).await
+        self.plan(&[]).await
     }
 
-    /// Returns whether an apply has not completed.
-    pub(crate) async fn was_interrupted(&self, step: &Step) -> Result<bool> {
-        Ok(!creations(&self.journal.read(step).await?).is_empty())
+    /// Repairs what earlier runs left behind, so that a destroy finds it in the state.
+    pub(crate) async fn recover(&self, adoption: Adoption<'_>, step: &Step) -> Result<()> {
+        if creations(&self.journal.read(step).await?).is_empty() {
+            return self.unlock(step).await;
+        }
+        self.recover_and_plan(adoption, step).await.map(drop)
     }
 
     /// Releases the lock of a command that was killed on this machine.

@@ -15,7 +15,6 @@ use crate::error::{Error, Result};
 
 pub(super) struct Environment {
     pub(super) name: String,
-    folder: String,
     /// `regions.tf`
     regions_file: HclFile,
     /// `terraform.tfvars`
@@ -50,7 +49,7 @@ impl Environment {
         check_not_overridden(root, &folder)?;
         let regions_file = HclFile::read(root, &format!("{folder}/regions.tf"))?;
         let values_file = HclFile::read(root, &format!("{folder}/terraform.tfvars"))?;
-        Ok(Environment { name: name.to_owned(), folder, regions_file, values_file, modules })
+        Ok(Environment { name: name.to_owned(), regions_file, values_file, modules })
     }
 
     /// Returns the provider of the environment's regions, whose modules are in `regions/REGION/PROVIDER`.

@@ -69,7 +69,7 @@ pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
         };
         step.update(&folder);
         terraform.init(&deployment.provider, true).await?;
-        let plan = terraform.recover_and_plan(&[], account.adoption(), &step).await?;
+        let plan = terraform.recover_and_plan(account.adoption(), &step).await?;
         plans.account = Some(AccountPlan { plan, terraform, local_state: state.filter(|_| is_new) });
     }
     if run.includes(Phase::Infrastructure) {
@@ -98,7 +98,7 @@ async fn plan_regions(run: &Run<'_>, terraform: &Terraform, step: &Step) -> Resu
     let deployment = run.deployment;
     terraform.init(&deployment.provider, true).await?;
     let adoption = Adoption { account: deployment.values.text("account").unwrap_or_default(), zone: None };
-    let plan = terraform.recover_and_plan(&[], adoption, step).await?;
+    let plan = terraform.recover_and_plan(adoption, step).await?;
     let Some(region) = &run.args.region else { return Ok(plan) };
     // Each module of a region has its name as the key: `module.stack["nyc1"]`.
     let module = |address: &str| address.splitn(3, '.').take(2).collect::<Vec<_>>().join(".");
