@@ -145,6 +145,8 @@ fn metrics(world: &World, status: Option<&Json>) -> BTreeMap<String, String> {
     assert!(output.status.success(), "{}", printed(&output));
     let text = world.read("out/metrics");
     let samples = text.lines().filter(|line| !line.starts_with('#')).map(|line| line.split_once(' ').unwrap());
+    let pairs: Vec<String> = samples.clone().map(|(name, value)| format!("{name}={value}")).collect();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), pairs.join(" ") + "\n", "the line for `flux inferadb status`");
     samples.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 

@@ -9,19 +9,18 @@
 mod control;
 mod engine;
 mod http;
+mod kubelet;
+mod server;
 
-use std::net::{TcpListener, TcpStream};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-use rustls::pki_types::PrivatePkcs8KeyDer;
-use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use serde_json::json;
 
 use control::Control;
 use engine::Engine;
 use http::{Request, Response};
+pub use kubelet::Kubelet;
+use server::Server;
 
 /// A way in which a deployment can be broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,10 +43,8 @@ pub enum Fault {
 
 /// The running services. They stop when this is dropped.
 pub struct Services {
-    port: u16,
-    ca_certificate: String,
+    server: Server,
     state: Arc<Mutex<State>>,
-    is_stopped: Arc<AtomicBool>,
 }
 
 struct State {
@@ -61,31 +58,21 @@ struct State {
 impl Services {
     /// Starts the services of a region on a free port, with a certificate for the public name `name` from a new CA.
     pub fn start(name: &str, region: &str) -> Self {
-        let (tls, ca_certificate) = tls(name);
-        let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let (control, engine) = Default::default();
-        let state =
-            Arc::new(Mutex::new(State { name: name.to_owned(), region: region.to_owned(), fault: None, control, engine }));
-        let services = Self { port: listener.local_addr().unwrap().port(), ca_certificate, state, is_stopped: Arc::default() };
-        let (state, is_stopped) = (Arc::clone(&services.state), Arc::clone(&services.is_stopped));
-        std::thread::spawn(move || {
-            for stream in listener.incoming().flatten().take_while(|_| !is_stopped.load(Ordering::SeqCst)) {
-                let mut stream = StreamOwned::new(ServerConnection::new(Arc::clone(&tls)).unwrap(), stream);
-                let state = Arc::clone(&state);
-                std::thread::spawn(move || http::serve(&mut stream, |request| state.lock().unwrap().route(request)));
-            }
-        });
-        services
+        let state = State { name: name.to_owned(), region: region.to_owned(), fault: None, control, engine };
+        let state = Arc::new(Mutex::new(state));
+        let shared = Arc::clone(&state);
+        Self { server: Server::start(name, move |request| shared.lock().unwrap().route(request)), state }
     }
 
     /// Returns the port of the gateway.
     pub fn port(&self) -> u16 {
-        self.port
+        self.server.port
     }
 
     /// Returns the CA of the gateway's certificate, as PEM.
     pub fn ca_certificate(&self) -> &str {
-        &self.ca_certificate
+        &self.server.ca_certificate
     }
 
     /// Breaks the services, or repairs them with `None`.
@@ -106,13 +93,6 @@ impl Services {
     /// Returns how many checks the engine has allowed.
     pub fn allowed_checks(&self) -> usize {
         self.state.lock().unwrap().engine.allowed
-    }
-}
-
-impl Drop for Services {
-    fn drop(&mut self) {
-        self.is_stopped.store(true, Ordering::SeqCst);
-        let _ = TcpStream::connect(("127.0.0.1", self.port));
     }
 }
 
@@ -138,23 +118,4 @@ impl State {
             _ => Response::text(404, ""),
         }
     }
-}
-
-fn tls(name: &str) -> (Arc<ServerConfig>, String) {
-    let mut ca = CertificateParams::default();
-    ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    ca.distinguished_name.push(DnType::CommonName, "stand-in CA");
-    let ca = CertifiedIssuer::self_signed(ca, KeyPair::generate().unwrap()).unwrap();
-    let key = KeyPair::generate().unwrap();
-    let mut certificate = CertificateParams::new([name.to_owned()]).unwrap();
-    // As cert-manager's default.
-    certificate.not_after = (std::time::SystemTime::now() + std::time::Duration::from_hours(90 * 24)).into();
-    let certificate = certificate.signed_by(&key, &ca).unwrap();
-    let config = ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate.der().clone()], PrivatePkcs8KeyDer::from(key.serialize_der()).into())
-        .unwrap();
-    (Arc::new(config), ca.pem())
 }

@@ -10,3 +10,6 @@ mv "$1/cluster-file.new" "$1/cluster-file"
 status=$(fdbcli --timeout 20 --exec 'status json' | sed -n '/^{/,/^}/p') || status=''
 jq --raw-output --from-file "$(dirname "$0")/status.jq" <<<"${status:-"{}"}" >"$1/metrics.new"
 mv "$1/metrics.new" "$1/metrics"
+
+# `flux inferadb status` reads this line from the log.
+jq --raw-input --raw-output --null-input '[inputs | select(startswith("#") | not) | sub(" "; "=")] | join(" ")' "$1/metrics"

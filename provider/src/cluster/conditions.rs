@@ -121,6 +121,16 @@ impl Health {
     }
 }
 
+/// Checks a cluster, for the command `health`.
+pub(crate) async fn conditions_as_json(cluster: &ExistingCluster) -> Result<serde_json::Value, Diagnostics> {
+    let health = Box::pin(Health::check(cluster, &Box::pin(cluster.secrets()).await?)).await?;
+    let conditions = health.conditions.iter().filter_map(|(name, condition)| {
+        let Condition { status, message } = condition.known()?;
+        Some((name, serde_json::json!({ "status": status.as_str(), "message": message.as_str() })))
+    });
+    Ok(conditions.collect())
+}
+
 /// Returns the URL of the Kubernetes API. Without a load balancer, it is that of a control-plane node.
 fn api_url(cluster: &ExistingCluster) -> String {
     if !cluster.state.api_address.is_empty() {

@@ -91,6 +91,7 @@ use crate::provider_data::ProviderData;
 use model::ClusterModel;
 use state::ClusterPrivate;
 
+pub(crate) use conditions::conditions_as_json;
 pub(crate) use data_source::ClusterDataSource;
 pub(crate) use endpoints::{endpoint, host};
 pub(crate) use existing::ExistingCluster;

@@ -6,7 +6,7 @@ mod kubeconfig;
 mod talosconfig;
 mod validators;
 
-use clouds::MachineRole;
+use clouds::{MachineRole, MachineStatus};
 use talos::credentials;
 use talos::secrets::SecretsBundle;
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
@@ -53,6 +53,11 @@ impl Issuer {
         Ok(Self { cluster, secrets })
     }
 
+    /// Returns the name of the cluster, which is also that of its context in a talosconfig.
+    pub(crate) fn cluster_name(&self) -> &str {
+        &self.cluster.id.name
+    }
+
     /// Issues credentials for the Kubernetes API.
     pub(crate) fn kubernetes(&self, groups: &[String], ttl: time::Duration) -> Result<KubernetesCredentials, Diagnostics> {
         let Self { cluster, secrets } = self;
@@ -79,8 +84,11 @@ impl Issuer {
             (None, "") => talos_addresses(&cluster.machines, MachineRole::ControlPlane),
             (None, address) => vec![host(&endpoint(address)).to_owned()],
         };
+        // One node, because commands for the whole cluster, such as `talosctl health`, refuse several.
         let control_plane = cluster.machines.iter().filter(|machine| machine.role == MachineRole::ControlPlane);
-        let nodes: Vec<String> = control_plane.filter_map(|machine| machine.private_ip).map(|ip| ip.to_string()).collect();
+        let addressable = control_plane.filter(|machine| machine.private_ip.is_some());
+        let first = addressable.min_by_key(|machine| (machine.status == MachineStatus::Stopped, machine.name()));
+        let nodes = Vec::from_iter(first.and_then(|machine| machine.private_ip).map(|ip| ip.to_string()));
         let client = credentials::talos_certificate(secrets, roles, ttl).map_err(|error| self.failed(&error))?;
         Ok(credentials::talosconfig(secrets, &cluster.id.name, &endpoints, &nodes, &client))
     }

@@ -3,14 +3,18 @@
 use clap::Subcommand;
 use inferadb_offline::{Status, output};
 
-use crate::commands::smoke;
+use crate::commands::{kubeconfig, smoke, status, support_bundle};
 use crate::error::{Error, Result};
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    Status(status::StatusArgs),
     Smoke(smoke::SmokeArgs),
+    Kubeconfig(kubeconfig::KubeconfigArgs),
+    Talosconfig(kubeconfig::TalosconfigArgs),
+    SupportBundle(support_bundle::SupportBundleArgs),
 }
 
 /// Runs a command, and prints its error if it fails.
@@ -32,6 +36,10 @@ pub fn run(command: &Command) -> Status {
 
 async fn dispatch(command: &Command) -> Result<Status> {
     match command {
+        Command::Status(args) => Box::pin(status::run(args)).await,
         Command::Smoke(args) => Box::pin(smoke::run(args)).await,
+        Command::Kubeconfig(args) => Box::pin(kubeconfig::kubeconfig(args)).await,
+        Command::Talosconfig(args) => Box::pin(kubeconfig::talosconfig(args)).await,
+        Command::SupportBundle(args) => Box::pin(support_bundle::run(args)).await,
     }
 }

@@ -1,9 +1,12 @@
-//! Durations in arguments and in output.
+//! Durations in arguments and in output, and deadlines.
 
 use std::time::Duration;
 
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
+use tokio::time::{Instant, timeout_at};
+
+use crate::error::{self, Error};
 
 /// Parses an argument such as `90s` or `1h30m`.
 pub fn parse(text: &str) -> Result<Duration, String> {
@@ -42,6 +45,11 @@ pub fn since(time: OffsetDateTime) -> Duration {
 /// Returns how long it is until a time, or zero if it has passed.
 pub fn until(time: OffsetDateTime) -> Duration {
     (time - OffsetDateTime::now_utc()).try_into().unwrap_or_default()
+}
+
+/// Fails a request that has not ended at the deadline.
+pub async fn before<T>(deadline: Instant, request: impl Future<Output = error::Result<T>>) -> error::Result<T> {
+    timeout_at(deadline, Box::pin(request)).await.unwrap_or_else(|_| Err(Error::unreachable("no answer before the timeout")))
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@
 mod certificates;
 mod cli;
 mod commands;
+mod database;
 pub mod duration;
 pub mod error;
 pub mod fleet;
@@ -17,7 +18,9 @@ pub mod process;
 pub mod progress;
 pub mod prompt;
 pub mod provider;
+mod redaction;
 pub mod secret;
 pub mod smoke;
+mod status;
 
 pub use cli::{Command, run};

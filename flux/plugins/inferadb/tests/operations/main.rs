@@ -2,5 +2,9 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, clippy::print_stdout, reason = "tests")]
 
+mod credentials;
+mod help;
+mod live;
 mod smoke;
+mod status;
 mod workspace;

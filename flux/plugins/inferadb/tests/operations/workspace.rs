@@ -4,11 +4,15 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 /// The public name of every cluster.
 pub(crate) const PUBLIC_NAME: &str = "api.example.com";
+
+pub(crate) const ADMIN_TOKEN: &str = "planted-admin-credential";
 
 pub(crate) struct Workspace {
     folder: TempDir,
@@ -23,7 +27,11 @@ pub(crate) struct Run {
 
 impl Workspace {
     pub(crate) fn new() -> Self {
-        Self { folder: tempfile::tempdir().unwrap() }
+        let workspace = Self { folder: tempfile::tempdir().unwrap() };
+        // A shell writes it: a script that this process has open for writing could not be run by its other threads.
+        workspace.write("provider/script", include_str!("provider.sh"));
+        workspace.shell("install -m 700 provider/script provider/run && mkdir provider/store");
+        workspace
     }
 
     pub(crate) fn path(&self, path: &str) -> PathBuf {
@@ -37,12 +45,41 @@ impl Workspace {
         path
     }
 
+    pub(crate) fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.path(path)).unwrap_or_default()
+    }
+
+    /// Runs a script that must succeed, and returns its output.
+    pub(crate) fn shell(&self, script: &str) -> String {
+        let output = Command::new("sh").args(["-ec", script]).current_dir(self.folder.path()).output().unwrap();
+        assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap().trim().to_owned()
+    }
+
+    /// Lets the provider issue a kubeconfig for a cluster, and report that it is healthy.
+    pub(crate) fn add_credentials(&self, name: &str, server: &str, ca: &str) -> String {
+        let kubeconfig = json!({
+            "clusters": [{ "name": "a", "cluster": { "server": server, "certificate-authority-data": STANDARD.encode(ca) } }],
+            "users": [{ "name": "a", "user": { "token": ADMIN_TOKEN } }],
+            "contexts": [{ "name": "a", "context": { "cluster": "a", "user": "a" } }],
+            "current-context": "a",
+        });
+        self.write(&format!("provider/{name}.kubeconfig"), &kubeconfig.to_string());
+        self.set_condition(name, "EtcdHealthy", "True", "3 of 3 members are healthy.");
+        kubeconfig.to_string()
+    }
+
+    pub(crate) fn set_condition(&self, cluster: &str, name: &str, status: &str, message: &str) {
+        self.write(&format!("provider/{cluster}.health"), &json!({ name: { "status": status, "message": message } }).to_string());
+    }
+
     /// Adds a cluster with a name such as `staging-nyc1`.
     pub(crate) fn add_cluster(&self, name: &str, settings: &[(&str, &str)]) {
         let (environment, region) = name.split_once('-').unwrap();
         let mut data = json!({
             "CLUSTER_NAME": name, "ENVIRONMENT": environment, "REGION": region, "PROVIDER_REGION": "us-east-1",
             "DATABASE_ROLE": "active", "DNS_RECORD": "api", "DNS_ZONE": "example.com", "TLS_ISSUER": "letsencrypt-production",
+            "FDB_BACKUP_URL": "blobstore://backups",
         });
         for (key, value) in settings {
             data[key] = json!(value);
@@ -71,7 +108,7 @@ impl Run {
         let output = command.output().unwrap();
         let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         println!("$ {:?}\n{stderr}{stdout}", command.get_args().collect::<Vec<_>>());
-        Self { code: output.status.code().unwrap(), stdout, stderr }
+        Self { code: output.status.code().unwrap(), stdout, stderr }.hides(&[ADMIN_TOKEN])
     }
 
     #[track_caller]

@@ -36,6 +36,7 @@ pub const DAEMON_SET: Kind = Kind::new("apps/v1", "DaemonSet", "daemonsets");
 pub const DEPLOYMENT: Kind = Kind::new("apps/v1", "Deployment", "deployments");
 pub const STATEFUL_SET: Kind = Kind::new("apps/v1", "StatefulSet", "statefulsets");
 pub const CRON_JOB: Kind = Kind::new("batch/v1", "CronJob", "cronjobs");
+pub const DISRUPTION_BUDGET: Kind = Kind::new("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 pub const JOB: Kind = Kind::new("batch/v1", "Job", "jobs");
 
 pub const FLUX_INSTANCE: Kind = Kind::new("fluxcd.controlplane.io/v1", "FluxInstance", "fluxinstances");

@@ -75,6 +75,11 @@ impl Kubernetes {
 
     /// Returns the objects in one or all namespaces. There are none of a kind that is not installed.
     pub async fn list(&self, kind: Kind, namespace: Option<&str>) -> Result<Vec<Object>> {
+        self.list_where(kind, namespace, "").await
+    }
+
+    /// Like [`Kubernetes::list`], with an encoded query such as `labelSelector=app%3Dweb`.
+    pub async fn list_where(&self, kind: Kind, namespace: Option<&str>, query: &str) -> Result<Vec<Object>> {
         #[derive(Deserialize)]
         struct Page {
             metadata: Value,
@@ -82,7 +87,7 @@ impl Kubernetes {
         }
         let path = kind.path(namespace);
         let (mut objects, mut next) = (Vec::new(), String::new());
-        while let Some(body) = self.read(&format!("{path}?limit={PAGE_SIZE}&continue={next}")).await? {
+        while let Some(body) = self.read(&format!("{path}?limit={PAGE_SIZE}&continue={next}&{query}")).await? {
             let page: Page = parse(&path, &body)?;
             objects.extend(page.items.into_iter().flatten());
             match page.metadata["continue"].as_str() {

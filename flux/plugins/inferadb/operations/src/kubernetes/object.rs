@@ -89,6 +89,13 @@ impl Object {
         self.0.pointer("/status/observedGeneration").is_none_or(|seen| seen.as_u64() >= self.number("/metadata/generation"))
     }
 
+    /// Whether this workload's `matchLabels` select a pod.
+    pub fn selects(&self, pod: &Object) -> bool {
+        let labels = self.0.pointer("/spec/selector/matchLabels").and_then(Value::as_object);
+        self.namespace() == pod.namespace()
+            && labels.is_some_and(|labels| labels.iter().all(|(key, value)| pod.label(key) == value.as_str()))
+    }
+
     /// Returns a decoded value of a Secret.
     pub fn secret_value(&self, key: &str) -> Option<Zeroizing<Vec<u8>>> {
         STANDARD.decode(self.0.get("data")?.get(key)?.as_str()?).ok().map(Zeroizing::new)

@@ -15,9 +15,7 @@ pub(super) fn locate() -> Result<PathBuf> {
         });
     }
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name(NAME));
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let on_path = std::env::split_paths(&path).filter(|folder| folder.is_absolute()).map(|folder| folder.join(NAME));
-    let found = beside.into_iter().chain(on_path).find(|path| path.is_file());
+    let found = beside.filter(|path| path.is_file()).or_else(|| inferadb_offline::find_on_path(NAME));
     found.ok_or_else(|| {
         Error::new(format!("cannot find `{NAME}`")).next(format!("Run `make install`, or set `{VARIABLE}` to the binary."))
     })

@@ -1,13 +1,15 @@
 //! The provider's binary. It has the clouds' SDKs, so everything that needs a cloud's API is one of its commands.
 
+mod health;
 mod locate;
 
 use std::path::{Path, PathBuf};
 
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::process::Program;
 use crate::secret::Secret;
+pub use health::Health;
 
 /// The program `terraform-provider-inferadb`.
 #[derive(Clone, Debug)]
@@ -35,4 +37,16 @@ impl Provider {
     pub async fn kubeconfig(&self, cluster: &Cluster) -> Result<Secret> {
         self.command("kubeconfig").args([&cluster.id(), "--ttl", "3h"]).output().await
     }
+
+    /// Asks the cloud and Talos about a cluster.
+    pub async fn health(&self, cluster: &Cluster) -> Result<Health> {
+        let conditions = self.command("health").arg(cluster.id()).output().await?;
+        serde_json::from_str(conditions.expose())
+            .map_err(|error| Error::new(format!("the provider printed invalid JSON: {error}")))
+    }
+}
+
+/// Whether a command of the provider has failed because the account has no such cluster.
+pub fn is_missing_cluster(error: &Error) -> bool {
+    error.problem().lines().next().is_some_and(|summary| summary.contains("Cluster `") && summary.ends_with("` does not exist"))
 }

@@ -1,0 +1,33 @@
+//! `flux inferadb secrets`.
+
+mod change;
+mod list;
+mod rotate;
+
+use clap::{Args, Subcommand};
+use inferadb_offline::Status;
+
+use crate::error::Result;
+
+/// List and rotate the secrets in the cloud's store.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  flux inferadb secrets list
+  flux inferadb secrets rotate engine --env staging")]
+pub struct SecretsArgs {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    List(list::ListArgs),
+    Rotate(rotate::RotateArgs),
+}
+
+pub(crate) async fn run(args: &SecretsArgs) -> Result<Status> {
+    match &args.action {
+        Action::List(args) => Box::pin(list::run(args)).await,
+        Action::Rotate(args) => Box::pin(rotate::run(args)).await,
+    }
+}

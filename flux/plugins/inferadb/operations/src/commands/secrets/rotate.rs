@@ -1,0 +1,208 @@
+//! `flux inferadb secrets rotate`.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use inferadb_offline::Status;
+use inferadb_offline::output::{print_error, print_message};
+use serde::Serialize;
+
+use super::change;
+use crate::duration;
+use crate::error::{Error, Result};
+use crate::fleet::{Fleet, RepositoryArgs};
+use crate::output::{OutputArgs, Report};
+use crate::progress::Step;
+use crate::prompt::confirm;
+use crate::provider::Provider;
+use crate::rotation::authority::{PHASES, Rotation};
+use crate::rotation::{Consumers, Site};
+use crate::secret_store::{Properties, SecretStore};
+use crate::smoke::{self, Outcome, Target, TargetArgs};
+
+/// Engine and control cache each other's keys for five minutes.
+const SMOKE_PATIENCE: Duration = Duration::from_mins(6);
+const SMOKE_PAUSE: Duration = Duration::from_secs(15);
+
+/// Replace a secret in the store, and in all clusters of an environment.
+///
+/// Checks that it can reach every cluster, shows what will restart, and asks. Then stores the new version, waits for
+/// external-secrets, restarts the consumers one after another, and runs `smoke`. Standby regions go first. The CA of the database
+/// goes through three such phases, so that old and new pods trust each other. Control's master key cannot be rotated.
+///
+/// If the command is interrupted, run it again.
+///
+/// Exit codes: 0 for success, 1 if the smoke test fails, 2 if the command fails or refuses, 3 if it cannot reach a cluster.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Generate a new signing key for the engine
+  flux inferadb secrets rotate engine --env staging
+
+  # Set a value that another service has issued. The file has {\"smtp_password\": \"…\"}
+  flux inferadb secrets rotate control --env production --values smtp.json")]
+pub(super) struct RotateArgs {
+    /// Key of the store, as `secrets list` shows it
+    #[arg(value_name = "KEY")]
+    key: String,
+    /// Environment to change
+    #[arg(long = "env", value_name = "ENV")]
+    environment: Option<String>,
+    /// JSON file with the properties to set, or `-` for standard input [default: generate new keys]
+    #[arg(long, value_name = "FILE")]
+    values: Option<PathBuf>,
+    /// Do not ask for approval
+    #[arg(long, short)]
+    yes: bool,
+    /// How long each step can take
+    #[arg(long, value_name = "DURATION", default_value = "20m", value_parser = duration::parse)]
+    timeout: Duration,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+    #[command(flatten)]
+    target: TargetArgs,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Rotated<'a> {
+    environment: &'a str,
+    key: &'a str,
+    properties: Vec<String>,
+    clusters: Vec<&'a str>,
+    is_complete: bool,
+    smoke: Vec<Outcome>,
+}
+
+impl Report for Rotated<'_> {
+    fn text(&self) -> String {
+        let verb = if self.is_complete { "Rotated" } else { "Did not finish rotating" };
+        format!("{verb} {} of `{}` in {}.\n", self.properties.join(" and "), self.key, self.environment)
+    }
+}
+
+pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
+    let entry = change::entry(&args.key)?;
+    let fleet = Fleet::open(&args.repository)?;
+    let environment = args.environment.as_deref().ok_or_else(|| Error::new("no environment was chosen").next("Pass `--env`."))?;
+    let mut clusters = fleet.environment(environment)?;
+    clusters.sort_by_key(|cluster| !cluster.is_standby());
+    let values = change::new_values(entry, args.values.as_deref()).await?;
+    let provider = Provider::locate()?;
+    let store = SecretStore::new(&provider, &fleet, environment)?;
+
+    let step = Step::start(format!("Reading {environment}"));
+    let (stored, sites) = tokio::join!(store.get(entry.key), Site::read_all(&provider, &clusters));
+    let mut sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
+    let stored = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {
+        Error::new(format!("found no cluster of `{environment}` with the secret `{}`", store.name(entry.key)))
+            .next(format!("Check that your credentials are for its account, or run `flux inferadb bootstrap {environment}`."))
+    })?;
+    let (properties, versions, result): (Vec<String>, _, _) = if let Some(values) = values {
+        (values.keys().cloned().collect(), vec![(None, stored.into_iter().chain(values).collect())], None)
+    } else {
+        let rotation = Rotation::plan(&stored)?;
+        // An interrupted restart can be why the database is not healthy.
+        for site in sites.iter().filter(|_| !rotation.is_resumed) {
+            site.check_database().await?;
+        }
+        let phases = rotation.phases.into_iter().map(|(phase, version)| (Some(phase), version));
+        (entry.generated.iter().map(|name| (*name).to_owned()).collect(), phases.collect(), Some(rotation.result))
+    };
+    let mut targets = Vec::new();
+    for site in sites.iter().filter(|site| !site.cluster.is_standby()) {
+        targets.push(Target::of(site.cluster, &args.target).await?);
+    }
+    drop(step);
+
+    let rollout = Rollout { args, provider: &provider, store: &store, properties: &properties };
+    rollout.describe(&sites, versions.first().and_then(|(phase, _)| *phase));
+    confirm(&format!("Rotate `{}` in {environment}?", entry.key), args.yes).await?;
+    let mut outcomes = Vec::new();
+    for (phase, version) in &versions {
+        if let Some(phase) = phase {
+            print_message(&format!("Phase {phase} of {PHASES}"));
+        }
+        let next = format!("Run `flux inferadb status {environment}` to see why, and then this command again.");
+        outcomes = Box::pin(rollout.run(&mut sites, &targets, version)).await.map_err(|error| error.next(next))?;
+        if outcomes.iter().any(|outcome| outcome.failure().is_some()) {
+            break;
+        }
+    }
+    let failure = outcomes.iter().find_map(Outcome::failure);
+    match (&failure, result) {
+        (Some(failure), _) => print_error(&format!("the clusters use the new version, but {failure}")),
+        (None, Some(result)) => store.put(entry.key, &result).await?,
+        (None, None) => {}
+    }
+    let clusters = sites.iter().map(|site| site.cluster.name.as_str()).collect();
+    args.output.print(&Rotated { environment, key: entry.key, properties, clusters, is_complete: failure.is_none(), smoke: outcomes })?;
+    Ok(if failure.is_none() { Status::Success } else { Status::Findings })
+}
+
+/// The steps for each version of a key.
+struct Rollout<'a> {
+    args: &'a RotateArgs,
+    provider: &'a Provider,
+    store: &'a SecretStore,
+    properties: &'a [String],
+}
+
+impl Rollout<'_> {
+    fn consumers<'s>(&self, site: &'s Site<'_>) -> Consumers<'s> {
+        site.inventory.consumers(&self.args.key, |property| self.properties.iter().any(|changed| changed == property))
+    }
+
+    fn describe(&self, sites: &[Site<'_>], first_phase: Option<usize>) {
+        let name = self.store.name(&self.args.key);
+        print_message(&format!("This replaces {} of {name} in {}.", self.properties.join(" and "), self.store.region()));
+        match first_phase {
+            Some(1) => print_message(&format!("It takes {PHASES} phases. Each restarts these workloads.")),
+            Some(phase) => print_message(&format!("It resumes at phase {phase} of {PHASES}. Each restarts these workloads.")),
+            None => {}
+        }
+        for site in sites {
+            let consumers = self.consumers(site);
+            print_message(&format!("\n{} ({})", site.cluster.name, site.cluster.id()));
+            let lines: Vec<String> = consumers.secrets().iter().map(|secret| format!("Secret {secret}")).chain(consumers.workloads()).collect();
+            print_message(&format!("  {}", if lines.is_empty() { "nothing reads it".to_owned() } else { lines.join("\n  ") }));
+        }
+        print_message("");
+    }
+
+    async fn run(&self, sites: &mut [Site<'_>], targets: &[Target], version: &Properties) -> Result<Vec<Outcome>> {
+        let name = self.store.name(&self.args.key);
+        let step = Step::start(format!("Storing {name}"));
+        self.store.put(&self.args.key, version).await?;
+        step.finish(format!("Stored {name}"));
+        for site in sites {
+            site.reconnect(self.provider).await?;
+            let consumers = self.consumers(site);
+            site.deliver(&consumers, version, self.args.timeout).await.map_err(|error| error.context(&site.cluster.name))?;
+            site.restart(&consumers, self.args.timeout).await?;
+        }
+        let mut outcomes = Vec::new();
+        for target in targets {
+            outcomes.push(self.smoke(target).await?);
+        }
+        Ok(outcomes)
+    }
+
+    async fn smoke(&self, target: &Target) -> Result<Outcome> {
+        let (step, started) = (Step::start("Running the smoke test"), Instant::now());
+        loop {
+            let outcome = smoke::run(target, &step).await?;
+            let Some(failure) = outcome.failure() else {
+                step.finish("The smoke test passes");
+                return Ok(outcome);
+            };
+            if started.elapsed() + SMOKE_PAUSE > SMOKE_PATIENCE.min(self.args.timeout) {
+                return Ok(outcome);
+            }
+            step.update(failure.problem());
+            tokio::time::sleep(SMOKE_PAUSE).await;
+        }
+    }
+}

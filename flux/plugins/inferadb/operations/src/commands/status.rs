@@ -1,0 +1,96 @@
+//! `flux inferadb status`.
+
+use std::io::{IsTerminal as _, Write as _};
+use std::time::Duration;
+
+use clap::Args;
+use futures_util::future::join_all;
+use inferadb_offline::Status;
+use inferadb_offline::output::escape_lines;
+use time::OffsetDateTime;
+
+use crate::duration::{self, format_time};
+use crate::error::Result;
+use crate::fleet::{Fleet, RepositoryArgs};
+use crate::output::{OutputArgs, Report as _, count};
+use crate::progress::Step;
+use crate::provider::Provider;
+use crate::status::{FleetStatus, Monitor, State};
+
+const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
+
+/// Show how each cluster is doing, and why something is not ready.
+///
+/// Prints one row for each cluster, and then its problems, with causes before their effects. LAG is how far the standby is behind,
+/// BACKUP the age of the latest point that can be restored, and CERTS the time until the first certificate expires. A cluster that
+/// does not answer is a row, too. The command changes nothing.
+///
+/// Exit codes: 0 for success, 1 if `--exit-code` is set and a cluster is degraded, unreachable or not found, 2 if the command fails.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Show all clusters
+  flux inferadb status
+
+  # Follow a release
+  flux inferadb status production --watch
+
+  # Fail a pipeline unless staging works
+  flux inferadb status staging --exit-code --output json")]
+pub struct StatusArgs {
+    /// Environment to show [default: all]
+    #[arg(value_name = "ENV")]
+    environment: Option<String>,
+    /// Check again until you interrupt it. JSON then has one line for each check
+    #[arg(long, short)]
+    watch: bool,
+    /// Pause between the checks of `--watch`
+    #[arg(long, value_name = "DURATION", default_value = "15s", value_parser = duration::parse, requires = "watch")]
+    interval: Duration,
+    /// How long a check can take
+    #[arg(long, value_name = "DURATION", default_value = "20s", value_parser = duration::parse)]
+    timeout: Duration,
+    /// Exit with code 1 if a cluster has more than warnings
+    #[arg(long, conflicts_with = "watch")]
+    exit_code: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    repository: RepositoryArgs,
+}
+
+pub(crate) async fn run(args: &StatusArgs) -> Result<Status> {
+    let fleet = Fleet::open(&args.repository)?;
+    let clusters = fleet.select(args.environment.as_deref())?;
+    let provider = Provider::locate()?;
+    let mut monitors: Vec<Monitor<'_>> = clusters.iter().map(|cluster| Monitor::new(&fleet.root, &provider, cluster)).collect();
+    let step = Step::start(format!("Checking {}", count(clusters.len(), "cluster")));
+    let mut status = check(&mut monitors, args.timeout).await;
+    drop(step);
+    if !args.watch {
+        args.output.print(&status)?;
+        let works = status.clusters.iter().all(|cluster| matches!(cluster.state, State::Healthy | State::Warning));
+        return Ok(if args.exit_code && !works { Status::Findings } else { Status::Success });
+    }
+    while show(&status, args.output).is_ok() {
+        tokio::time::sleep(args.interval).await;
+        status = check(&mut monitors, args.timeout).await;
+    }
+    Ok(Status::Success)
+}
+
+async fn check(monitors: &mut [Monitor<'_>], timeout: Duration) -> FleetStatus {
+    let clusters = join_all(monitors.iter_mut().map(|monitor| monitor.check(timeout))).await;
+    FleetStatus { time: format_time(OffsetDateTime::now_utc()), clusters }
+}
+
+/// Shows one check of a watch. Fails when nobody reads it anymore.
+fn show(status: &FleetStatus, output: OutputArgs) -> std::io::Result<()> {
+    let mut out = std::io::stdout().lock();
+    if output.is_json() {
+        writeln!(out, "{}", serde_json::to_string(status)?)?;
+    } else {
+        let clear = if out.is_terminal() { CLEAR_SCREEN } else { "" };
+        writeln!(out, "{clear}{}\n{}", status.time, escape_lines(&status.text()))?;
+    }
+    out.flush()
+}

@@ -1,0 +1,60 @@
+//! Objects whose controllers report the condition `Ready`.
+
+use super::subject;
+use crate::kubernetes::{Kind, Object, kinds};
+use crate::status::model::ClusterStatus;
+use crate::status::snapshot::Snapshot;
+
+/// What workloads are made from.
+const INPUTS: &[Kind] = &[
+    kinds::FLUX_INSTANCE,
+    kinds::GIT_REPOSITORY,
+    kinds::OCI_REPOSITORY,
+    kinds::HELM_REPOSITORY,
+    kinds::CLUSTER_SECRET_STORE,
+    kinds::EXTERNAL_SECRET,
+    kinds::CLUSTER_ISSUER,
+    kinds::CERTIFICATE,
+];
+
+pub(super) fn diagnose_inputs(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    for kind in INPUTS {
+        // Flux does not reconcile a HelmRepository of the type `oci`, so it has no status.
+        for object in snapshot.objects(*kind).iter().filter(|object| object.text("/spec/type") != Some("oci")) {
+            diagnose(*kind, object, status);
+        }
+    }
+}
+
+/// Diagnoses what fails because a workload does.
+pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    for canary in snapshot.objects(kinds::CANARY).iter().filter(|canary| canary.text("/status/phase") == Some("Failed")) {
+        let message = canary.condition("Promoted").map(|promoted| promoted.message).unwrap_or_default();
+        status.error(subject(kinds::CANARY, canary), format!("rolled back: {message}"));
+    }
+    if snapshot.list(kinds::KUSTOMIZATION).is_some_and(<[Object]>::is_empty) {
+        status.error("Flux", format!("it applies nothing. Run `flux inferadb bootstrap {}`", status.environment));
+    }
+    for kind in [kinds::HELM_RELEASE, kinds::KUSTOMIZATION] {
+        let waits = |object: &&Object| object.condition("Ready").is_some_and(|ready| ready.reason == "DependencyNotReady");
+        let (waiting, others): (Vec<&Object>, Vec<&Object>) = snapshot.objects(kind).iter().partition(waits);
+        for object in others {
+            diagnose(kind, object, status);
+        }
+        if !waiting.is_empty() {
+            let names: Vec<&str> = waiting.iter().map(|object| object.name()).collect();
+            status.warning(format!("{} {}", kind.name, names.join(", ")), "waiting for dependencies");
+        }
+    }
+}
+
+fn diagnose(kind: Kind, object: &Object, status: &mut ClusterStatus) {
+    let subject = subject(kind, object);
+    match object.condition("Ready") {
+        _ if object.is("/spec/suspend") => status.warning(subject, "suspended"),
+        Some(ready) if ready.status == Some(false) => status.error(subject, ready.message),
+        Some(ready) if ready.status.is_none() => status.warning(subject, ready.message),
+        Some(_) if object.is_observed() => {}
+        _ => status.warning(subject, "its controller has not processed it yet"),
+    }
+}

@@ -1,0 +1,70 @@
+//! FoundationDB, its backup and its replication. The limits are those of the alerts in `flux/database`.
+
+use std::time::Duration;
+
+use crate::database::Sample;
+use crate::duration::{short, since};
+use crate::fleet::Cluster;
+use crate::kubernetes::kinds;
+use crate::status::model::{ClusterStatus, Database, DatabaseHealth};
+use crate::status::snapshot::Snapshot;
+
+const MAX_SAMPLE_AGE: Duration = Duration::from_mins(3);
+const MAX_BACKUP_AGE: Duration = Duration::from_mins(15);
+const MAX_REPLICATION_LAG: Duration = Duration::from_mins(1);
+const MIN_FREE_DISK: f64 = 0.2;
+
+pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let role = snapshot.settings.iter().flatten().find_map(|settings| settings.text("/data/DATABASE_ROLE"));
+    if let (Some(role), Some(wanted)) = (role, cluster.setting("DATABASE_ROLE"))
+        && role != wanted
+    {
+        status.warning("Database", format!("its role is {role}, but {wanted} in this checkout"));
+    }
+    let mut database = Database { role: role.map(str::to_owned), ..Database::default() };
+    match &snapshot.database {
+        Ok(sample) if since(sample.time) <= MAX_SAMPLE_AGE => read(cluster, sample, &mut database, status),
+        Ok(sample) => {
+            status.error("Database", format!("its state is unknown: the last status is {} old", short(since(sample.time))));
+        }
+        Err(_) if snapshot.list(kinds::FOUNDATIONDB_CLUSTER).is_some_and(<[_]>::is_empty) => {
+            return status.error("Database", "Flux has not created it yet");
+        }
+        Err(error) => status.error("Database", format!("its state is unknown: {}", error.problem())),
+    }
+    status.database = Some(database);
+}
+
+fn read(cluster: &Cluster, sample: &Sample, database: &mut Database, status: &mut ClusterStatus) {
+    if !sample.is("fdb_database_available") {
+        database.health = DatabaseHealth::Unavailable;
+        return status.error("Database", "unavailable: it does not answer `fdbcli`");
+    }
+    database.health = if sample.is_healthy() { DatabaseHealth::Healthy } else { DatabaseHealth::Degraded };
+    if !sample.is_healthy() {
+        status.error("Database", "some data has fewer replicas than configured");
+    }
+    if let Some(free) = sample.number("fdb_least_free_disk_ratio").filter(|free| *free < MIN_FREE_DISK) {
+        status.error("Database", format!("a volume is {:.0}% full. Raise FDB_VOLUME_SIZE", (1.0 - free) * 100.0));
+    }
+
+    let age = sample.duration("fdb_backup_lag_seconds").map(|lag| lag.saturating_add(since(sample.time)));
+    database.backup_age_seconds = age.map(|age| age.as_secs());
+    match age {
+        _ if cluster.setting("FDB_BACKUP_URL").is_none() => {}
+        _ if !sample.is("fdb_backup_workers") => status.error("Backup", "no agent runs"),
+        _ if !sample.is("fdb_backup_running") => status.error("Backup", "stopped"),
+        Some(age) if age > MAX_BACKUP_AGE => status.error("Backup", format!("the latest restorable point is {} old", short(age))),
+        Some(_) => {}
+        None => status.warning("Backup", "its first snapshot is not complete, so nothing can be restored"),
+    }
+
+    let lag = sample.duration("fdb_dr_lag_seconds");
+    database.replication_lag_seconds = lag.map(|lag| lag.as_secs());
+    if let Some(lag) = lag.filter(|lag| *lag > MAX_REPLICATION_LAG) {
+        status.error("Replication", format!("the standby is {} behind", short(lag)));
+    }
+    if database.role.as_deref() == Some("standby") && !sample.is("fdb_dr_complete_copy") {
+        status.error("Replication", "this standby has no complete copy, or its agents have stopped");
+    }
+}

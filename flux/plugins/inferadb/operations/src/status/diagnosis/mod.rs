@@ -1,0 +1,44 @@
+//! Turns a snapshot into figures and problems. The modules run in the order in which failures spread, so that the first
+//! problem of a cluster is most likely the cause of the others.
+
+mod certificates;
+mod controllers;
+mod database;
+mod nodes;
+mod workloads;
+
+use std::collections::BTreeMap;
+
+use super::model::ClusterStatus;
+use super::snapshot::Snapshot;
+use crate::error::Result;
+use crate::fleet::Cluster;
+use crate::kubernetes::{Kind, Object};
+use crate::provider::Health;
+pub(super) use nodes::report_machines;
+
+pub(super) fn diagnose(cluster: &Cluster, snapshot: &Snapshot, health: &Result<Health>, status: &mut ClusterStatus) {
+    nodes::diagnose(snapshot, health, status);
+    report_gaps(snapshot, status);
+    controllers::diagnose_inputs(snapshot, status);
+    certificates::diagnose(snapshot, status);
+    workloads::diagnose(snapshot, status);
+    database::diagnose(cluster, snapshot, status);
+    controllers::diagnose_appliers(snapshot, status);
+}
+
+fn report_gaps(snapshot: &Snapshot, status: &mut ClusterStatus) {
+    let mut kinds_by_cause: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (kind, error) in snapshot.gaps() {
+        // The request's path would make each cause unique.
+        let cause = error.problem().split_once(" answered ").map_or(error.problem(), |(_, answer)| answer);
+        kinds_by_cause.entry(cause).or_default().push(kind);
+    }
+    for (cause, kinds) in kinds_by_cause {
+        status.error("Kubernetes API", format!("{cause}. Not checked: {}", kinds.join(", ")));
+    }
+}
+
+fn subject(kind: Kind, object: &Object) -> String {
+    format!("{} {}", kind.name, object.qualified_name())
+}

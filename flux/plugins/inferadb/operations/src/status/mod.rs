@@ -1,0 +1,105 @@
+//! Finds out how a cluster is doing: `snapshot` reads it, `diagnosis` and `revision` judge it, and `text` shows the result.
+//!
+//! Nothing here fails or outlasts its timeout. What cannot be found out is a problem of its own.
+
+mod diagnosis;
+mod model;
+mod revision;
+mod snapshot;
+mod text;
+
+use std::path::Path;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::duration::before;
+use crate::error::Error;
+use crate::fleet::Cluster;
+use crate::kubernetes::{Kubernetes, Object, UNREACHABLE_ADVICE};
+use crate::provider::{self, Provider};
+use crate::redaction::{Redactor, read_secrets};
+use model::Severity;
+pub(crate) use model::{ClusterStatus, FleetStatus, State};
+use snapshot::Snapshot;
+
+/// Well before the credentials expire.
+const RECONNECT_AFTER: Duration = Duration::from_hours(1);
+
+/// Checks one cluster, as often as needed. It keeps its credentials between checks.
+pub(crate) struct Monitor<'a> {
+    root: &'a Path,
+    provider: &'a Provider,
+    cluster: &'a Cluster,
+    connection: Option<(Kubernetes, Instant)>,
+}
+
+impl<'a> Monitor<'a> {
+    pub(crate) fn new(root: &'a Path, provider: &'a Provider, cluster: &'a Cluster) -> Self {
+        Self { root, provider, cluster, connection: None }
+    }
+
+    pub(crate) async fn check(&mut self, timeout: Duration) -> ClusterStatus {
+        let Self { root, provider, cluster, .. } = *self;
+        // The last fifth is for the steps that need the snapshot.
+        let (deadline, end) = (Instant::now() + timeout * 4 / 5, Instant::now() + timeout);
+        let mut status =
+            ClusterStatus { name: cluster.name.clone(), environment: cluster.environment.clone(), ..Default::default() };
+        let mut secrets = Vec::new();
+        let (health, observed) = tokio::join!(before(deadline, provider.health(cluster)), Box::pin(self.observe(deadline)));
+        match observed {
+            Ok((api, snapshot)) => {
+                diagnosis::diagnose(cluster, &snapshot, &health, &mut status);
+                let has_messages = !status.problems.is_empty();
+                let read = async { if has_messages { before(end, read_secrets(&api)).await.ok() } else { None } };
+                secrets = tokio::join!(read, revision::diagnose(root, &snapshot, end, &mut status)).0.unwrap_or_default();
+                status.problems.sort_by_key(|problem| problem.severity);
+                status.state = match status.problems.first().map(|problem| problem.severity) {
+                    Some(Severity::Error) => State::Degraded,
+                    Some(Severity::Warning) => State::Warning,
+                    None => State::Healthy,
+                };
+            }
+            Err(Unobserved::Credentials(error)) if provider::is_missing_cluster(&error) => status.state = State::NotFound,
+            Err(Unobserved::Credentials(error)) => status.error("Credentials", error.to_string()),
+            Err(Unobserved::Api(error)) => {
+                status.error("Kubernetes API", error.next(UNREACHABLE_ADVICE).to_string());
+                if let Ok(health) = &health {
+                    diagnosis::report_machines(health, &mut status);
+                }
+            }
+        }
+        redact(&mut status, &secrets);
+        status
+    }
+
+    async fn observe(&mut self, deadline: Instant) -> Result<(Kubernetes, Snapshot), Unobserved> {
+        let recent = self.connection.take().filter(|(_, since)| since.elapsed() < RECONNECT_AFTER);
+        let (api, since) = if let Some(connection) = recent {
+            connection
+        } else {
+            let api = before(deadline, Kubernetes::connect(self.provider, self.cluster)).await;
+            (api.map_err(Unobserved::Credentials)?, Instant::now())
+        };
+        let snapshot = Snapshot::read(&api, deadline).await.map_err(Unobserved::Api)?;
+        self.connection = Some((api.clone(), since));
+        Ok((api, snapshot))
+    }
+}
+
+/// The step at which a cluster could not be read.
+enum Unobserved {
+    Credentials(Error),
+    Api(Error),
+}
+
+/// Controllers quote what they could not use, such as a URL with a token.
+fn redact(status: &mut ClusterStatus, secrets: &[Object]) {
+    if status.problems.is_empty() {
+        return;
+    }
+    let redactor = Redactor::new(secrets);
+    for problem in &mut status.problems {
+        problem.cause = redactor.as_ref().map_or_else(ToString::to_string, |redactor| redactor.text(&problem.cause));
+    }
+}

@@ -1,0 +1,117 @@
+//! What `status` knows about a cluster. It is also the JSON output. `None` means unknown, never that all is well.
+
+use serde::Serialize;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct FleetStatus {
+    pub(crate) time: String,
+    pub(crate) clusters: Vec<ClusterStatus>,
+}
+
+#[derive(Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ClusterStatus {
+    pub(crate) name: String,
+    pub(crate) environment: String,
+    pub(crate) state: State,
+    pub(crate) nodes: Option<Ratio>,
+    pub(crate) etcd: Option<Etcd>,
+    pub(crate) talos_versions: Vec<String>,
+    pub(crate) kubernetes_versions: Vec<String>,
+    pub(crate) revision: Option<Revision>,
+    pub(crate) database: Option<Database>,
+    /// The certificate that expires first.
+    pub(crate) certificate: Option<Certificate>,
+    /// Causes come before their effects.
+    pub(crate) problems: Vec<Problem>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum State {
+    Healthy,
+    /// It only has warnings.
+    Warning,
+    Degraded,
+    #[default]
+    Unreachable,
+    /// The account has no such cluster.
+    NotFound,
+}
+
+#[derive(Clone, Copy, Serialize)]
+pub(crate) struct Ratio {
+    pub(crate) ready: usize,
+    pub(crate) total: usize,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Etcd {
+    /// Whether the API server can read from it.
+    pub(crate) has_quorum: bool,
+    pub(crate) members: Option<Ratio>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Revision {
+    /// The commit or digest that Flux has applied. If Kustomizations differ, it is one that is not the latest.
+    pub(crate) applied: String,
+    /// The head of the branch in Git, or the digest of the artifact that Flux has fetched.
+    pub(crate) latest: Option<String>,
+    pub(crate) commits_behind: Option<u64>,
+}
+
+#[derive(Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Database {
+    pub(crate) role: Option<String>,
+    pub(crate) health: DatabaseHealth,
+    /// How far the standby is behind. Only the active region knows it.
+    pub(crate) replication_lag_seconds: Option<u64>,
+    /// The age of the latest point that can be restored.
+    pub(crate) backup_age_seconds: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum DatabaseHealth {
+    Healthy,
+    Degraded,
+    Unavailable,
+    #[default]
+    Unknown,
+}
+
+#[derive(Serialize)]
+pub(crate) struct Certificate {
+    pub(crate) name: String,
+    pub(crate) expires: String,
+}
+
+#[derive(Clone, Serialize)]
+pub(crate) struct Problem {
+    pub(crate) severity: Severity,
+    /// What has the problem, such as `Kustomization flux-system/apps`.
+    pub(crate) subject: String,
+    pub(crate) cause: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Severity {
+    Error,
+    Warning,
+}
+
+impl ClusterStatus {
+    pub(super) fn error(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
+        self.problems.push(Problem { severity: Severity::Error, subject: subject.into(), cause: cause.into() });
+    }
+
+    pub(super) fn warning(&mut self, subject: impl Into<String>, cause: impl Into<String>) {
+        self.problems.push(Problem { severity: Severity::Warning, subject: subject.into(), cause: cause.into() });
+    }
+}

@@ -1,0 +1,79 @@
+//! Reads everything that the diagnosis of a cluster needs, concurrently and before a deadline.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::join_all;
+use http::Method;
+use tokio::time::Instant;
+
+use crate::database::Sample;
+use crate::duration::before;
+use crate::error::{Error, Result};
+use crate::kubernetes::{Kind, Kubernetes, Object, kinds};
+
+const LISTED: &[Kind] = &[
+    kinds::NODE,
+    kinds::POD,
+    kinds::DEPLOYMENT,
+    kinds::STATEFUL_SET,
+    kinds::DAEMON_SET,
+    kinds::CRON_JOB,
+    kinds::FLUX_INSTANCE,
+    kinds::GIT_REPOSITORY,
+    kinds::OCI_REPOSITORY,
+    kinds::HELM_REPOSITORY,
+    kinds::KUSTOMIZATION,
+    kinds::HELM_RELEASE,
+    kinds::CLUSTER_SECRET_STORE,
+    kinds::EXTERNAL_SECRET,
+    kinds::CLUSTER_ISSUER,
+    kinds::CERTIFICATE,
+    kinds::CANARY,
+    kinds::FOUNDATIONDB_CLUSTER,
+];
+
+pub(super) struct Snapshot {
+    /// The answer of `/readyz?verbose`.
+    pub(super) readiness: Result<String>,
+    /// The ConfigMap `cluster-settings`.
+    pub(super) settings: Result<Option<Object>>,
+    /// The Secret with the database's CA.
+    pub(super) database_ca: Result<Option<Object>>,
+    pub(super) database: Result<Sample>,
+    lists: BTreeMap<&'static str, Result<Vec<Object>>>,
+}
+
+impl Snapshot {
+    /// Fails if the API does not accept the credentials. Whatever fails after that is part of the snapshot.
+    pub(super) async fn read(api: &Kubernetes, deadline: Instant) -> Result<Self> {
+        // Unlike `/readyz`, it does not wait for etcd.
+        before(deadline, api.read("/version")).await?;
+        let list = async |kind: &Kind| (kind.name, before(deadline, api.list(*kind, None)).await);
+        let (readiness, settings, database_ca, database, lists) = tokio::join!(
+            before(deadline, api.send(Method::GET, "/readyz?verbose", None)),
+            before(deadline, api.get(kinds::CONFIG_MAP, Some("flux-system"), "cluster-settings")),
+            before(deadline, api.get(kinds::SECRET, Some("cert-manager"), "foundationdb-ca")),
+            before(deadline, Sample::read(api)),
+            join_all(LISTED.iter().map(list)),
+        );
+        let readiness = readiness.map(|response| response.body.to_string());
+        Ok(Self { readiness, settings, database_ca, database, lists: lists.into_iter().collect() })
+    }
+
+    /// Returns the objects of a kind, or `None` if they could not be read.
+    pub(super) fn list(&self, kind: Kind) -> Option<&[Object]> {
+        self.lists.get(kind.name)?.as_deref().ok()
+    }
+
+    /// Returns the objects of a kind that could be read.
+    pub(super) fn objects(&self, kind: Kind) -> &[Object] {
+        self.list(kind).unwrap_or_default()
+    }
+
+    /// Returns what could not be read, and why.
+    pub(super) fn gaps(&self) -> Vec<(&'static str, &Error)> {
+        let singles = [("ConfigMap", self.settings.as_ref().err()), ("Secret", self.database_ca.as_ref().err())];
+        let lists = self.lists.iter().map(|(kind, list)| (*kind, list.as_ref().err()));
+        lists.chain(singles).filter_map(|(kind, error)| Some((kind, error?))).collect()
+    }
+}

@@ -1,0 +1,93 @@
+//! The status as one screen.
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use super::model::{ClusterStatus, Database, DatabaseHealth, Etcd, FleetStatus, Ratio, Revision, Severity, State};
+use crate::duration::{parse_time, short, until};
+use crate::output::{Report, Table, one_line};
+
+const HEADINGS: &[&str] =
+    &["CLUSTER", "STATE", "NODES", "ETCD", "TALOS", "KUBERNETES", "REVISION", "DATABASE", "LAG", "BACKUP", "CERTS"];
+const MAX_PROBLEMS: usize = 8;
+const MAX_CAUSE: usize = 300;
+
+impl Report for FleetStatus {
+    fn text(&self) -> String {
+        let mut table = Table::new(HEADINGS);
+        for cluster in &self.clusters {
+            table.row(&row(cluster));
+        }
+        let mut text = table.text();
+        for cluster in self.clusters.iter().filter(|cluster| !cluster.problems.is_empty()) {
+            let _ = writeln!(text, "\n{}", cluster.name);
+            for problem in cluster.problems.iter().take(MAX_PROBLEMS) {
+                let mark = if problem.severity == Severity::Error { '✗' } else { '!' };
+                let _ = writeln!(text, "  {mark} {}: {}", problem.subject, one_line(&problem.cause, MAX_CAUSE));
+            }
+            if let Some(more @ 1..) = cluster.problems.len().checked_sub(MAX_PROBLEMS) {
+                let _ = writeln!(text, "  … and {more} more, which `--output json` lists");
+            }
+        }
+        text
+    }
+}
+
+fn row(cluster: &ClusterStatus) -> Vec<String> {
+    let state = match cluster.state {
+        State::Healthy => "healthy",
+        State::Warning => "warning",
+        State::Degraded => "degraded",
+        State::Unreachable => "unreachable",
+        State::NotFound => "not found",
+    };
+    let seconds =
+        |read: fn(&Database) -> Option<u64>| cluster.database.as_ref().and_then(read).map(Duration::from_secs).map(short);
+    let expiry = cluster.certificate.as_ref().and_then(|certificate| parse_time(&certificate.expires)).map(until);
+    let cells = [
+        Some(cluster.name.clone()),
+        Some(state.to_owned()),
+        cluster.nodes.map(ratio),
+        cluster.etcd.as_ref().map(etcd),
+        versions(&cluster.talos_versions),
+        versions(&cluster.kubernetes_versions),
+        cluster.revision.as_ref().map(revision),
+        cluster.database.as_ref().map(database),
+        seconds(|database| database.replication_lag_seconds),
+        seconds(|database| database.backup_age_seconds),
+        expiry.map(|left| if left.is_zero() { "expired".to_owned() } else { short(left) }),
+    ];
+    cells.into_iter().map(|cell| cell.unwrap_or_else(|| "-".to_owned())).collect()
+}
+
+fn ratio(Ratio { ready, total }: Ratio) -> String {
+    format!("{ready}/{total}")
+}
+
+fn etcd(etcd: &Etcd) -> String {
+    etcd.members.map_or_else(|| if etcd.has_quorum { "up" } else { "down" }.to_owned(), ratio)
+}
+
+fn versions(versions: &[String]) -> Option<String> {
+    if versions.len() > 1 { Some("mixed".to_owned()) } else { versions.first().cloned() }
+}
+
+fn revision(revision: &Revision) -> String {
+    let comparison = match (revision.commits_behind, &revision.latest) {
+        (Some(0), _) => "current".to_owned(),
+        (Some(commits), _) => format!("{commits} behind"),
+        (None, Some(_)) => "differs".to_owned(),
+        (None, None) => "?".to_owned(),
+    };
+    format!("{:.7} {comparison}", revision.applied)
+}
+
+fn database(database: &Database) -> String {
+    let health = match database.health {
+        DatabaseHealth::Healthy => "healthy",
+        DatabaseHealth::Degraded => "degraded",
+        DatabaseHealth::Unavailable => "unavailable",
+        DatabaseHealth::Unknown => "unknown",
+    };
+    database.role.as_ref().map_or_else(|| health.to_owned(), |role| format!("{role}, {health}"))
+}

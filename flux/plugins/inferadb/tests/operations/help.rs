@@ -1,0 +1,17 @@
+//! What every command promises.
+
+use crate::workspace::Workspace;
+
+#[test]
+fn every_command_has_examples_exit_codes_and_json() {
+    let (workspace, reference) = (Workspace::new(), include_str!("../../../../../docs/operating-clusters.md"));
+    for command in ["status", "smoke", "kubeconfig", "talosconfig", "support-bundle"] {
+        let help =
+            workspace.run(&format!("{command} --help")).exits(0).says("Exit codes: 0").says("[possible values: text, json]");
+        let help = help.says("Examples:").says(&format!("  flux inferadb {command}")).stdout;
+        let options = help.lines().filter_map(|line| line.split_whitespace().take(2).find(|word| word.starts_with("--")));
+        for option in options.filter(|option| *option != "--help") {
+            assert!(reference.contains(&format!("`{option}")), "the reference does not describe `{command} {option}`");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+#!/bin/sh
+# Replaces the provider's binary and the cloud behind it with files in its own folder. The acceptance tests cover the real one.
+set -eu
+cd "$(dirname "$0")"
+echo "$*" >>calls
+
+if [ "$1" = secrets ]; then
+  file=store/${4##*/}
+  case $3 in
+  get) cat "$file" 2>/dev/null || true ;;
+  put) cat >store.new && mv store.new "$file" ;;
+  list)
+    entries=''
+    for file in store/*; do
+      entries="$entries,{\"name\": \"$4${file#store/}\", \"changed\": $(date -r "$file" +%s)}"
+    done
+    echo "[${entries#,}]"
+    ;;
+  esac
+  exit
+fi
+
+for argument; do
+  case $argument in */aws/* | */docker/*) id=$argument ;; esac
+done
+name=${id##*/}
+[ ! -e "$name.hangs" ] || exec sleep 600
+[ ! -e "$name.error" ] || { cat "$name.error" >&2 && exit 1; }
+[ -e "$name.$1" ] || { printf 'error: Cluster `%s` does not exist\n\nThe account has no such resource.\n' "$id" >&2 && exit 1; }
+cat "$name.$1"

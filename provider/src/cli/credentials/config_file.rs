@@ -1,0 +1,181 @@
+//! Merges a context into a kubeconfig or talosconfig, and keeps everything else in the file.
+
+use std::fs::{self, DirBuilder, File, Permissions};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde_json::{Map, Value as Json, json};
+use tf_provider::Diagnostic;
+use zeroize::Zeroizing;
+
+const LOCK_ATTEMPTS: u32 = 50;
+const LOCK_PAUSE: Duration = Duration::from_millis(100);
+
+#[derive(Clone, Copy)]
+pub(super) enum Format {
+    Kubeconfig,
+    Talosconfig,
+}
+
+/// Adds the entries of `config` to the file, and replaces those with the same names. Returns the number of other contexts.
+pub(super) fn merge(path: &Path, format: Format, config: &Json) -> Result<usize, Diagnostic> {
+    let failed = |error: io::Error| Diagnostic::error(format!("Cannot write `{}`", path.display())).detail(format!("{error}."));
+    create_folder(path).map_err(failed)?;
+    let _lock = Lock::take(path).map_err(failed)?;
+    // People link these files into folders that they manage.
+    let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
+    let text = match fs::metadata(&target) {
+        Ok(file) if file.is_file() => Zeroizing::new(fs::read_to_string(&target).map_err(failed)?),
+        Ok(_) => return Err(failed(io::Error::other("It is not a regular file"))),
+        Err(error) if error.kind() == ErrorKind::NotFound => Zeroizing::default(),
+        Err(error) => return Err(failed(error)),
+    };
+    // The parser's message would quote the file, which has keys in it.
+    let merged = parse(&text).and_then(|existing| format.merge(existing, config)).ok_or_else(|| {
+        Diagnostic::error(format!("`{}` is not a valid {}", path.display(), format.name()))
+            .detail("The file was not changed. Repair or delete it, or choose another file.")
+    })?;
+    write_private(&target, &to_yaml(&merged)?).map_err(failed)?;
+    let contexts = &merged["contexts"];
+    Ok(contexts.as_array().map(Vec::len).or(contexts.as_object().map(Map::len)).unwrap_or_default().saturating_sub(1))
+}
+
+fn parse(text: &str) -> Option<Map<String, Json>> {
+    let is_empty = text.lines().all(|line| line.trim().is_empty() || line.trim_start().starts_with('#'));
+    if is_empty { Some(Map::new()) } else { serde_saphyr::from_str(text).ok() }
+}
+
+pub(super) fn to_yaml(config: &Json) -> Result<Zeroizing<String>, Diagnostic> {
+    let text = serde_saphyr::to_string(config).map(Zeroizing::new);
+    text.map_err(|error| Diagnostic::error("Cannot write the credentials").detail(format!("{error}.")))
+}
+
+impl Format {
+    fn name(self) -> &'static str {
+        match self {
+            Format::Kubeconfig => "kubeconfig",
+            Format::Talosconfig => "talosconfig",
+        }
+    }
+
+    /// Returns `None` if the file is of another kind.
+    fn merge(self, mut existing: Map<String, Json>, config: &Json) -> Option<Json> {
+        let config = config.as_object()?;
+        let is_related = existing.is_empty() || existing.keys().any(|key| config.contains_key(key));
+        let kind = if let Format::Kubeconfig = self { json!("Config") } else { Json::Null };
+        if !is_related || existing.get("kind").is_some_and(|existing| *existing != kind) {
+            return None;
+        }
+        for (key, new) in config {
+            match (existing.entry(key).or_insert(Json::Null), new) {
+                (Json::Array(entries), Json::Array(new)) => {
+                    entries.retain(|entry| new.iter().all(|new| new["name"] != entry["name"]));
+                    entries.extend(new.iter().cloned());
+                }
+                (Json::Object(entries), Json::Object(new)) => entries.extend(new.clone()),
+                (field @ Json::Null, _) | (field @ Json::String(_), Json::String(_)) => field.clone_from(new),
+                _ => return None,
+            }
+        }
+        Some(Json::Object(existing))
+    }
+}
+
+/// Replaces a file in one step with one that only the user can read.
+pub(super) fn write_private(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = tempfile::Builder::new().permissions(Permissions::from_mode(0o600)).tempfile_in(create_folder(path)?)?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist(path).map(drop).map_err(|error| error.error)
+}
+
+fn create_folder(file: &Path) -> io::Result<&Path> {
+    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    DirBuilder::new().recursive(true).mode(0o700).create(folder).map(|()| folder)
+}
+
+/// The file `NAME.lock`, which kubectl also creates while it changes a kubeconfig.
+struct Lock(PathBuf);
+
+impl Lock {
+    fn take(file: &Path) -> io::Result<Self> {
+        let path = file.with_added_extension("lock");
+        for _ in 0..LOCK_ATTEMPTS {
+            match File::create_new(&path) {
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => std::thread::sleep(LOCK_PAUSE),
+                created => return created.map(|_| Self(path)),
+            }
+        }
+        Err(io::Error::other(format!("Another program is changing it. If none runs, delete `{}`", path.display())))
+    }
+}
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        let _ = fs::remove_file(&self.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn kubeconfig(name: &str, token: &str) -> Json {
+        json!({
+            "apiVersion": "v1", "kind": "Config", "current-context": name,
+            "users": [{ "name": name, "user": { "token": token } }], "contexts": [{ "name": name, "context": { "user": name } }],
+        })
+    }
+
+    fn read(path: &Path) -> Json {
+        serde_saphyr::from_str(&fs::read_to_string(path).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn replaces_only_entries_with_the_same_name() {
+        let folder = tempfile::tempdir().unwrap();
+        let (link, file) = (folder.path().join("config"), folder.path().join("managed"));
+        fs::write(&file, "kind: Config\nusers:\n- {name: 'on', user: {token: '0123'}}\ncontexts: null\npreferences: {a: b}\n")
+            .unwrap();
+        std::os::unix::fs::symlink(&file, &link).unwrap();
+        for (name, token, others) in [("a", "old", 0), ("b", "other", 1), ("a", "new", 1)] {
+            assert_eq!(merge(&link, Format::Kubeconfig, &kubeconfig(name, token)).unwrap(), others);
+        }
+        let user = |name, token| json!({ "name": name, "user": { "token": token } });
+        let merged = read(&file);
+        assert_eq!(merged["users"], json!([user("on", "0123"), user("b", "other"), user("a", "new")]));
+        assert_eq!((&merged["current-context"], &merged["preferences"]), (&json!("a"), &json!({ "a": "b" })));
+        assert!(link.is_symlink() && !folder.path().join("config.lock").exists());
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    #[test]
+    fn concurrent_merges_lose_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = &folder.path().join("new/config");
+        std::thread::scope(|scope| {
+            for name in ["a", "b", "c", "d"] {
+                let config = json!({ "context": name, "contexts": { name: {} } });
+                scope.spawn(move || merge(path, Format::Talosconfig, &config).unwrap());
+            }
+        });
+        assert_eq!(read(path)["contexts"].as_object().unwrap().len(), 4);
+    }
+
+    #[test]
+    fn leaves_other_files_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("config");
+        let talosconfig = "context: a\ncontexts: {a: {key: hunter2}}";
+        for text in ["users: [hunter2", "hunter2", "- hunter2", "password: hunter2", "apiVersion: v1\nkind: Secret", talosconfig]
+        {
+            fs::write(&path, text).unwrap();
+            let error = merge(&path, Format::Kubeconfig, &kubeconfig("a", "new")).unwrap_err();
+            assert!(error.summary().ends_with("is not a valid kubeconfig") && !error.detail_text().contains("hunter2"), "{text}");
+            assert_eq!(fs::read_to_string(&path).unwrap(), text);
+        }
+        assert!(merge(folder.path(), Format::Kubeconfig, &kubeconfig("a", "new")).is_err());
+    }
+}

@@ -1,0 +1,152 @@
+//! `kubeconfig` and `talosconfig`, and `credential`, with which kubectl renews its certificate.
+
+mod config_file;
+mod renewal;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use serde_json::{Value as Json, json};
+use talos::credentials::{ADMIN_GROUP, ADMIN_ROLE, expiry};
+use tf_provider::{Diagnostic, Diagnostics};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+use zeroize::Zeroizing;
+
+use super::{cluster_id, print};
+use crate::credentials::{Issuer, check_role, parse_ttl};
+use crate::provider_data::ProviderData;
+use config_file::Format;
+pub(super) use renewal::{CredentialArgs, credential};
+
+/// Print a short-lived kubeconfig for a cluster, or merge it into a file.
+///
+/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
+/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
+/// the cluster with the role `os:admin`.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Add the cluster to kubectl's file, with a certificate that renews itself
+  terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --renew --output ~/.kube/config
+
+  # Give somebody the permissions of the group `viewers` for 8 hours
+  terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --group viewers --ttl 8h > kubeconfig")]
+pub(super) struct KubeconfigArgs {
+    #[command(flatten)]
+    common: CommonArgs,
+    /// Kubernetes group of the user; can be repeated
+    #[arg(long = "group", value_name = "GROUP", default_value = ADMIN_GROUP, value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    groups: Vec<String>,
+    /// Let kubectl get a new certificate from this program whenever the last one expires
+    #[arg(long, conflicts_with = "groups")]
+    renew: bool,
+}
+
+/// Print a short-lived talosconfig for a cluster, or merge it into a file.
+///
+/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
+/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
+/// the cluster with the role `os:admin`.
+#[derive(Args, Debug)]
+#[command(after_long_help = "Examples:
+  # Show the services of the first control-plane node
+  terraform-provider-inferadb talosconfig production/aws/us-east-1/nyc1/prod-nyc1 --role os:reader --output talosconfig
+  talosctl --talosconfig talosconfig services")]
+pub(super) struct TalosconfigArgs {
+    #[command(flatten)]
+    common: CommonArgs,
+    /// Talos role of the user, such as `os:reader`; can be repeated
+    #[arg(long = "role", value_name = "ROLE", default_value = ADMIN_ROLE, value_parser = role)]
+    roles: Vec<String>,
+}
+
+#[derive(Args, Debug)]
+struct CommonArgs {
+    /// `id` of the `inferadb_cluster`, such as `production/aws/us-east-1/nyc1/prod-nyc1`
+    #[arg(value_name = "CLUSTER_ID", value_parser = cluster_id)]
+    cluster_id: String,
+    /// How long the certificate is valid, such as `90m` or `8h`
+    #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = parse_ttl)]
+    ttl: time::Duration,
+    /// File to add the context to. It keeps its other contexts, and only you can read it [default: standard output]
+    #[arg(long, short, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Describe what was written as JSON, on standard output
+    #[arg(long, requires = "output")]
+    json: bool,
+}
+
+fn role(text: &str) -> Result<String, String> {
+    check_role(text).map(|()| text.to_owned())
+}
+
+/// Returns what to print.
+pub(super) async fn kubeconfig(provider: &ProviderData, args: &KubeconfigArgs) -> Result<Zeroizing<String>, Diagnostics> {
+    let KubeconfigArgs { common, groups, renew } = args;
+    let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
+    let credentials = issuer.kubernetes(groups, common.ttl)?;
+    let mut config = parse_issued(&credentials.kubeconfig)?;
+    // Each set of groups has its own context, so that a viewer's certificate does not replace an admin's.
+    let user = if groups == &[ADMIN_GROUP] { "admin".to_owned() } else { groups.join("+") };
+    let context = format!("{user}@{}", issuer.cluster_name());
+    for pointer in ["/users/0/name", "/contexts/0/name", "/contexts/0/context/user", "/current-context"] {
+        set(&mut config, pointer, json!(context));
+    }
+    if *renew {
+        set(&mut config, "/users/0/user", renewal::start(&common.cluster_id, common.ttl, &credentials).await?);
+    }
+    deliver(common, Format::Kubeconfig, config, &context, expiry(&credentials.kubeconfig).filter(|_| !renew)).await
+}
+
+/// Returns what to print.
+pub(super) async fn talosconfig(provider: &ProviderData, args: &TalosconfigArgs) -> Result<Zeroizing<String>, Diagnostics> {
+    let TalosconfigArgs { common, roles } = args;
+    let issuer = Issuer::open(provider, &common.cluster_id, "`CLUSTER_ID`").await?;
+    let text = issuer.talosconfig(roles, common.ttl)?;
+    let name = issuer.cluster_name();
+    let context = if roles == &[ADMIN_ROLE] { name.to_owned() } else { format!("{}@{name}", roles.join("+")) };
+    let config = json!({ "context": context, "contexts": { &context: parse_issued(&text)?["contexts"][name] } });
+    deliver(common, Format::Talosconfig, config, &context, expiry(&text)).await
+}
+
+fn parse_issued(text: &str) -> Result<Json, Diagnostic> {
+    serde_saphyr::from_str(text).map_err(|_| {
+        Diagnostic::error("Cannot read the new credentials").detail("This is a bug in the provider. Please report it.")
+    })
+}
+
+fn set(config: &mut Json, pointer: &str, value: Json) {
+    if let Some(field) = config.pointer_mut(pointer) {
+        *field = value;
+    }
+}
+
+/// Merges the config into the file, if there is one. `expiry` is `None` for credentials that are renewed.
+async fn deliver(
+    args: &CommonArgs,
+    format: Format,
+    config: Json,
+    context: &str,
+    expiry: Option<OffsetDateTime>,
+) -> Result<Zeroizing<String>, Diagnostics> {
+    let Some(path) = &args.output else { return Ok(config_file::to_yaml(&config)?) };
+    let file = path.clone();
+    let others = off_runtime(move || config_file::merge(&file, format, &config)).await?;
+    let expiry = expiry.and_then(|expiry| expiry.format(&Rfc3339).ok());
+    if args.json {
+        let summary = json!({ "file": path.to_string_lossy(), "context": context, "otherContexts": others, "expires": expiry });
+        return Ok(Zeroizing::new(format!("{summary}\n")));
+    }
+    let lifetime =
+        expiry.map_or_else(|| "kubectl renews the credentials".to_owned(), |at| format!("The credentials expire at {at}"));
+    let kept =
+        if others == 0 { String::new() } else { format!(" The current context is now `{context}`. The others were kept.") };
+    print(&format!("Wrote `{}`. {lifetime}.{kept}", path.display()));
+    Ok(Zeroizing::default())
+}
+
+/// Runs work with files.
+async fn off_runtime<T: Send + 'static>(work: impl FnOnce() -> Result<T, Diagnostic> + Send + 'static) -> Result<T, Diagnostic> {
+    let result = tokio::task::spawn_blocking(work).await;
+    result.unwrap_or_else(|error| Err(Diagnostic::error("Cannot write the credentials").detail(format!("{error}."))))
+}

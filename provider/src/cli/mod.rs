@@ -1,0 +1,102 @@
+//! Commands for people. Without arguments, the program is a Terraform provider.
+
+mod credentials;
+mod health;
+
+use std::io::{self, Write};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Parser, Subcommand};
+use tf_provider::{Diagnostic, Diagnostics, Value};
+
+use crate::cloud_settings::{CloudSettings, Connectors};
+use crate::ids::MemberId;
+use crate::provider_data::ProviderData;
+
+/// Timeout of a command.
+const TIMEOUT: Duration = Duration::from_mins(2);
+
+/// The Terraform provider `inferadb`, and commands that give you access to its clusters.
+///
+/// Terraform starts the program without arguments.
+///
+/// Exit codes: 0 for success, 1 if the command fails, 2 if its arguments are invalid.
+#[derive(Debug, Parser)]
+#[command(name = "terraform-provider-inferadb", version, max_term_width = 120)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    Kubeconfig(credentials::KubeconfigArgs),
+    Talosconfig(credentials::TalosconfigArgs),
+    Credential(credentials::CredentialArgs),
+    Health(health::HealthArgs),
+}
+
+fn cluster_id(text: &str) -> Result<String, String> {
+    MemberId::from_import(text).map(|id| id.to_string()).map_err(|error| error.to_string())
+}
+
+/// Returns whether the program was started with a command. Terraform uses no arguments, and developers use `--debug`.
+pub(crate) fn is_requested() -> bool {
+    let argument = std::env::args_os().nth(1);
+    argument.is_some_and(|argument| !argument.to_string_lossy().trim_start_matches('-').starts_with("debug"))
+}
+
+/// Runs the command in the program's arguments.
+pub(crate) async fn run(connectors: Connectors) -> ExitCode {
+    let cli = match Cli::try_parse() {
+        Ok(cli) => cli,
+        Err(error) => {
+            let _ = error.print();
+            return if error.use_stderr() { ExitCode::from(2) } else { ExitCode::SUCCESS };
+        }
+    };
+    match tokio::time::timeout(TIMEOUT, Box::pin(execute(connectors, &cli.command))).await.unwrap_or_else(|_| Err(timeout())) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(errors) => {
+            for error in errors {
+                print(&format!("error: {}\n\n{}", error.summary(), error.detail_text()));
+            }
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
+    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null)?;
+    let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
+    let text = match command {
+        Command::Kubeconfig(args) => Box::pin(credentials::kubeconfig(&provider, args)).await?,
+        Command::Talosconfig(args) => Box::pin(credentials::talosconfig(&provider, args)).await?,
+        Command::Credential(args) => Box::pin(credentials::credential(&provider, args)).await?,
+        Command::Health(args) => Box::pin(health::run(&provider, args)).await?.into(),
+    };
+    let mut stdout = io::stdout().lock();
+    let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
+    written.map_err(|error| Diagnostic::error("Cannot write the output").detail(format!("{error}.")).into())
+}
+
+fn timeout() -> Diagnostics {
+    let detail = format!("The cloud or the nodes did not respond within {} minutes. Try again.", TIMEOUT.as_secs() / 60);
+    Diagnostic::error("Timeout").detail(detail).into()
+}
+
+fn print(message: &str) {
+    let _ = writeln!(io::stderr().lock(), "{message}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arguments_are_valid() {
+        use clap::CommandFactory;
+        Cli::command().debug_assert();
+    }
+}
