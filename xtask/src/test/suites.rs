@@ -46,6 +46,7 @@ pub(super) const SUITES: &[Suite] = &[
     suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
     suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
     suite("flux-live", Runner::FluxLive, 4, CONTROL_PLANE),
+    suite("flux-operations", Runner::Nextest("{live} & binary(operations)"), 2, &["etcd", "kube-apiserver"]),
     suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),
     suite("flux-policies", Runner::FluxPolicies, 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),
     suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 17, &[]),

@@ -2,5 +2,6 @@
 
 mod credentials;
 mod permissions;
+mod renewed_credentials;
 mod secrets;
 mod short_lived_credentials;
