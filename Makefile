@@ -18,6 +18,9 @@ RENDER := --releases auto --chart-location '.build/charts/{{.Chart}}-{{.Version}
 help: ## List these commands
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' Makefile
 
+install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
+	@scripts/install.sh
+
 quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it)
 	@$(XTASK) preflight --sandbox
 	@$(BUILD) --bin terraform-provider-inferadb --bin quickstart
@@ -56,7 +59,7 @@ flux-diff: ## Show what changed in each cluster since main (BASE=revision, OUTPU
 	@$(XTASK) tools kustomize helm charts >&2
 	@$(PLUGIN) diff $(RENDER) --output $(or $(OUTPUT),terminal) $(or $(BASE),main)
 
-mirror: ## Build the provider into a local mirror for `terraform init`
+mirror: ## Put the provider into a local mirror for `terraform init` (FROM=source, CLOUDS=docker)
 	@scripts/mirror.sh
 
 # For the drill's workflow, which compiles nothing where it has credentials.
@@ -67,8 +70,9 @@ drill-programs:
 	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
 
 dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data (STEP=clean-up after a kill)
-	@$(XTASK) tools helm
-	@exports=$$(scripts/mirror.sh) && eval "$$exports" && $(TOOLS) exec scripts/dr-drill.sh $(STEP)
+	@$(MAKE) --no-print-directory drill-programs
+	@exports=$$(INFERADB_PROVIDER=.build/drill/terraform-provider-inferadb scripts/mirror.sh) && eval "$$exports" && \
+		PATH="$(CURDIR)/.build/drill:$$PATH" exec scripts/dr-drill.sh $(STEP)
 
 bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour
 	@$(XTASK) tools --optimized kustomize kubectl flate terraform-provider-time machinery

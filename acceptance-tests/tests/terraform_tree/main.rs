@@ -11,6 +11,7 @@
 mod account;
 mod adding_regions;
 mod aws_provider;
+mod bootstrap;
 mod costs;
 mod dev_environment;
 mod environment_parity;
@@ -27,4 +28,5 @@ mod sandbox_calls;
 mod settings;
 mod subnet_routers;
 mod tree;
+mod trial;
 mod variables;

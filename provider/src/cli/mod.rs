@@ -1,16 +1,20 @@
 //! Commands for people. Without arguments, the program is a Terraform provider.
 
+mod account;
 mod credentials;
 mod health;
+mod secrets;
 
 use std::io::{self, Write};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Parser, Subcommand};
+use clouds::CloudRegion;
 use tf_provider::{Diagnostic, Diagnostics, Value};
 
 use crate::cloud_settings::{CloudSettings, Connectors};
+use crate::diagnostics::read_error;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
 
@@ -35,10 +39,17 @@ enum Command {
     Talosconfig(credentials::TalosconfigArgs),
     Credential(credentials::CredentialArgs),
     Health(health::HealthArgs),
+    Account(account::AccountArgs),
+    Secrets(secrets::SecretsArgs),
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
     MemberId::from_import(text).map(|id| id.to_string()).map_err(|error| error.to_string())
+}
+
+fn cloud_region(text: &str) -> Result<CloudRegion, String> {
+    let (cloud, region) = text.split_once('/').ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
+    Ok(CloudRegion { provider_type: cloud.parse()?, provider_region: region.to_owned() })
 }
 
 /// Returns whether the program was started with a command. Terraform uses no arguments, and developers use `--debug`.
@@ -75,6 +86,13 @@ async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagno
         Command::Talosconfig(args) => Box::pin(credentials::talosconfig(&provider, args)).await?,
         Command::Credential(args) => Box::pin(credentials::credential(&provider, args)).await?,
         Command::Health(args) => Box::pin(health::run(&provider, args)).await?.into(),
+        Command::Account(args) => {
+            let cloud = provider.connection(&args.cloud_region).await?.cloud;
+            let account =
+                account::describe(&*cloud, args).await.map_err(|error| read_error("Cannot read the account", &error))?;
+            format!("{account:#}\n").into()
+        }
+        Command::Secrets(args) => secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?,
     };
     let mut stdout = io::stdout().lock();
     let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());

@@ -78,6 +78,12 @@ variable "dns_record" {
   type        = string
 }
 
+variable "allowed_client_cidrs" {
+  description = "CIDR blocks of the clients that the gateway admits to all routes but `/healthz`. List only clients that you trust: see docs/images.md."
+  type        = list(string)
+  nullable    = false
+}
+
 variable "single_nat_gateway" {
   description = "Whether each region has one NAT gateway instead of one in each zone. This costs less, but no node reaches the internet while that zone has an outage."
   type        = bool
@@ -224,6 +230,12 @@ variable "active_region" {
   }
 }
 
+variable "image_repository" {
+  description = "Registry and path of the images `engine`, `control` and `dashboard`. Defaults to `ghcr.io/inferadb`."
+  type        = string
+  default     = null
+}
+
 variable "settings" {
   description = "Settings of the environment for the output `cluster_settings`, in addition to those that Terraform derives."
   type        = map(string)
@@ -244,9 +256,9 @@ variable "deletion_protection" {
 }
 
 variable "tailscale" {
-  description = "Tailscale subnet routers in each region, or `null` for none. `auth_key_parameter` is the name of a SecureString parameter in AWS Systems Manager with the tailnet's auth key. Create it by hand in each region."
+  description = "Tailscale subnet routers in each region, or `null` for none. `auth_key_secret` is the name of a secret in AWS Secrets Manager with the tailnet's auth key. `flux inferadb bootstrap` stores it in each region."
   type = object({
-    auth_key_parameter = string
+    auth_key_secret = string
   })
   default = null
 }

@@ -56,7 +56,10 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
     // It expires after the first certificate of `--renew`.
     provider(format!("kubeconfig {ID} --ttl 1m --output static")).await;
     assert_eq!(kubectl("config get-contexts --output name", &[]).await.unwrap(), "admin@demo\nother\nviewers@demo\n");
-    assert_eq!(kubectl("config view --raw --context other --minify -o jsonpath={.users[0].user.token}", &[]).await.unwrap(), "0123");
+    assert_eq!(
+        kubectl("config view --raw --context other --minify -o jsonpath={.users[0].user.token}", &[]).await.unwrap(),
+        "0123"
+    );
     assert!(!kubectl("config view --raw --minify", &[]).await.unwrap().contains("client-key-data"));
 
     // The cache is private, and makes the cloud unnecessary.

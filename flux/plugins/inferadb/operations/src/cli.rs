@@ -3,18 +3,22 @@
 use clap::Subcommand;
 use inferadb_offline::{Status, output};
 
-use crate::commands::{kubeconfig, smoke, status, support_bundle};
+use crate::commands::{bootstrap, destroy, init, kubeconfig, secrets, smoke, status, support_bundle};
 use crate::error::{Error, Result};
 
 /// The commands for running clusters.
 #[expect(missing_docs, reason = "the help of each command is on its arguments")]
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    Init(init::InitArgs),
+    Bootstrap(bootstrap::BootstrapArgs),
     Status(status::StatusArgs),
     Smoke(smoke::SmokeArgs),
     Kubeconfig(kubeconfig::KubeconfigArgs),
     Talosconfig(kubeconfig::TalosconfigArgs),
+    Secrets(secrets::SecretsArgs),
     SupportBundle(support_bundle::SupportBundleArgs),
+    Destroy(destroy::DestroyArgs),
 }
 
 /// Runs a command, and prints its error if it fails.
@@ -36,10 +40,14 @@ pub fn run(command: &Command) -> Status {
 
 async fn dispatch(command: &Command) -> Result<Status> {
     match command {
+        Command::Init(args) => Box::pin(init::run(args)).await,
+        Command::Bootstrap(args) => Box::pin(bootstrap::run(args)).await,
         Command::Status(args) => Box::pin(status::run(args)).await,
         Command::Smoke(args) => Box::pin(smoke::run(args)).await,
         Command::Kubeconfig(args) => Box::pin(kubeconfig::kubeconfig(args)).await,
         Command::Talosconfig(args) => Box::pin(kubeconfig::talosconfig(args)).await,
+        Command::Secrets(args) => Box::pin(secrets::run(args)).await,
         Command::SupportBundle(args) => Box::pin(support_bundle::run(args)).await,
+        Command::Destroy(args) => Box::pin(destroy::run(args)).await,
     }
 }

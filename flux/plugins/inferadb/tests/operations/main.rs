@@ -5,6 +5,7 @@
 mod credentials;
 mod help;
 mod live;
+mod secrets;
 mod smoke;
 mod status;
 mod workspace;

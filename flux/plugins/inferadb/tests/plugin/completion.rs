@@ -22,7 +22,7 @@ fn repo() -> Repo {
 fn completes_commands_options_and_values() {
     let repo = repo();
     for (words, expected) in [
-        (&["b"][..], "build\n:4\n"),
+        (&["bu"][..], "build\n:4\n"),
         (&["build", ""], "dev\nprod-nyc1\nprod-sfo1\n:4\n"),
         (&["build", "prod"], "prod-nyc1\nprod-sfo1\n:4\n"),
         (&["build", "dev", "d"], ":4\n"),
@@ -41,6 +41,10 @@ fn completes_commands_options_and_values() {
         (&["new-region", "lon1", "--provider", "d"], "digitalocean\ndocker\n:4\n"),
         (&["new-region", "lon1", "--env", ""], "dev\nstaging\n:4\n"),
         (&["new-region", "lon1", "--env=s"], "--env=staging\n:4\n"),
+        (&["status", ""], "dev\nstaging\n:4\n"),
+        (&["smoke", "d"], "dev\n:4\n"),
+        (&["secrets", "r"], "rotate\n:4\n"),
+        (&["secrets", "rotate", "engine", "--env", "s"], "staging\n:4\n"),
         (&["nonsense", ""], ":4\n"),
         (&[], ":4\n"),
     ] {

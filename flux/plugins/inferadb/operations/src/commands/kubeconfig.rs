@@ -83,9 +83,9 @@ struct CommonArgs {
 /// What the provider has written.
 #[derive(Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Merged {
-    pub(crate) file: String,
-    pub(crate) context: String,
+struct Merged {
+    file: String,
+    context: String,
     other_contexts: usize,
     /// `None` if kubectl renews the certificate.
     expires: Option<String>,
@@ -126,11 +126,6 @@ async fn run(args: &CommonArgs, command: &str, options: &[String], file: &Path) 
     drop(step);
     args.output.print(&merged)?;
     Ok(Status::Success)
-}
-
-/// Merges an admin's context, which renews itself, into `file` or the user's kubeconfig.
-pub(crate) async fn merge(provider: &Provider, cluster: &Cluster, file: Option<&Path>) -> Result<Merged> {
-    write(provider.command("kubeconfig").arg("--renew"), cluster, &kubeconfig_file(file)?).await
 }
 
 async fn write(program: Program, cluster: &Cluster, file: &Path) -> Result<Merged> {

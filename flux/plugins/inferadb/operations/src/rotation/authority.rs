@@ -11,7 +11,9 @@
 //!
 //! During a rotation, the store has both CAs and the phase, so that an interrupted one can resume.
 
-use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose};
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose,
+};
 use x509_parser::extensions::ParsedExtension;
 
 use crate::certificates;
@@ -44,7 +46,8 @@ struct Authority {
 impl Rotation {
     /// Continues the rotation that the store describes, or starts one.
     pub(crate) fn plan(stored: &Properties) -> Result<Self> {
-        let resumed = stored.get(PHASE).map(|phase| phase.expose().parse::<usize>().ok().filter(|phase| (1..=PHASES).contains(phase)));
+        let resumed =
+            stored.get(PHASE).map(|phase| phase.expose().parse::<usize>().ok().filter(|phase| (1..=PHASES).contains(phase)));
         let (first, old, new) = match resumed {
             None => (1, Authority::read(stored, "")?, Authority::read(&catalog::generate(KEY)?, "")?),
             Some(Some(phase)) => (phase, Authority::read(stored, "old_")?, Authority::read(stored, "new_")?),
@@ -76,7 +79,8 @@ impl Authority {
     }
 
     fn write(&self, properties: &mut Properties, prefix: &str) {
-        properties.extend(PARTS.map(|part| format!("{prefix}{part}")).into_iter().zip([self.certificate.clone(), self.key.clone()]));
+        properties
+            .extend(PARTS.map(|part| format!("{prefix}{part}")).into_iter().zip([self.certificate.clone(), self.key.clone()]));
     }
 
     /// Returns this CA as an intermediate of another: the same name and key, and a chain that ends with the other's certificate.
@@ -91,7 +95,8 @@ impl Authority {
         if !certificate.validity().is_valid() {
             return Err(invalid("its certificate has expired"));
         }
-        let key = |authority: &Self| KeyPair::from_pem(authority.key.expose()).map_err(|_| invalid("`key` is not a key in PKCS #8"));
+        let key =
+            |authority: &Self| KeyPair::from_pem(authority.key.expose()).map_err(|_| invalid("`key` is not a key in PKCS #8"));
         if key(self)?.public_key_raw() != &*certificate.public_key().subject_public_key.data {
             return Err(invalid("`key` does not belong to `certificate`"));
         }
@@ -100,7 +105,9 @@ impl Authority {
         params.distinguished_name = DistinguishedName::new();
         for attribute in certificate.subject().iter_attributes() {
             let oid: Vec<u64> = attribute.attr_type().iter().into_iter().flatten().collect();
-            params.distinguished_name.push(DnType::from_oid(&oid), attribute.as_str().map_err(|error| invalid(&error.to_string()))?);
+            params
+                .distinguished_name
+                .push(DnType::from_oid(&oid), attribute.as_str().map_err(|error| invalid(&error.to_string()))?);
         }
         for extension in certificate.extensions() {
             if let ParsedExtension::SubjectKeyIdentifier(identifier) = extension.parsed_extension() {
@@ -113,7 +120,8 @@ impl Authority {
         params.serial_number = Some(rand::random::<u64>().into());
         params.not_before = certificate.validity().not_before.to_datetime();
         params.not_after = certificate.validity().not_after.to_datetime();
-        let issuer = Issuer::from_ca_cert_pem(root.certificate.expose(), key(root)?).map_err(|error| invalid(&error.to_string()))?;
+        let issuer =
+            Issuer::from_ca_cert_pem(root.certificate.expose(), key(root)?).map_err(|error| invalid(&error.to_string()))?;
         let intermediate = params.signed_by(&key(self)?, &issuer).map_err(|error| invalid(&error.to_string()))?;
         Ok(Self { certificate: format!("{}{}", intermediate.pem(), root.certificate.expose()).into(), key: self.key.clone() })
     }
@@ -128,7 +136,8 @@ fn invalid(problem: &str) -> Error {
 pub(super) fn has_issued(version: &Properties, secret: &Object) -> bool {
     let chain = certificates::from_pem(version.get("certificate").map(Secret::expose).unwrap_or_default().as_bytes());
     let [leaf, trusted] = ["tls.crt", "ca.crt"].map(|key| certificates::from_pem(&secret.secret_value(key).unwrap_or_default()));
-    let parse = |chain| Some(x509_parser::parse_x509_certificate(<[rustls::pki_types::CertificateDer<'_>]>::first(chain)?).ok()?.1);
+    let parse =
+        |chain| Some(x509_parser::parse_x509_certificate(<[rustls::pki_types::CertificateDer<'_>]>::first(chain)?).ok()?.1);
     let is_signed = parse(&leaf).zip(parse(&chain)).is_some_and(|(leaf, signer)| leaf.issuer() == signer.subject());
     is_signed && trusted.last() == chain.last()
 }

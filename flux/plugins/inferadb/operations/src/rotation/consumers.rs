@@ -42,7 +42,8 @@ pub(super) struct Workload<'a> {
 
 impl Inventory {
     pub(crate) async fn read(api: &Kubernetes) -> Result<Self> {
-        let kinds = [kinds::EXTERNAL_SECRET, kinds::CLUSTER_ISSUER, kinds::CERTIFICATE, kinds::CANARY].into_iter().chain(WORKLOADS);
+        let kinds =
+            [kinds::EXTERNAL_SECRET, kinds::CLUSTER_ISSUER, kinds::CERTIFICATE, kinds::CANARY].into_iter().chain(WORKLOADS);
         let lists = try_join_all(kinds.map(async |kind| api.list(kind, None).await.map(|objects| (kind, objects)))).await?;
         Ok(Self(lists.into_iter().flat_map(|(kind, objects)| objects.into_iter().map(move |object| (kind, object))).collect()))
     }
@@ -70,7 +71,9 @@ impl Inventory {
             }
         }
         let mut secrets: Vec<_> = consumers.copies.iter().map(|copy| (copy.external_secret.namespace(), copy.secret)).collect();
-        let signs = |issuer: &&Object| issuer.text("/spec/ca/secretName").is_some_and(|name| secrets.contains(&(Some("cert-manager"), name)));
+        let signs = |issuer: &&Object| {
+            issuer.text("/spec/ca/secretName").is_some_and(|name| secrets.contains(&(Some("cert-manager"), name)))
+        };
         let issuers: Vec<&str> = self.objects(kinds::CLUSTER_ISSUER).filter(signs).map(Object::name).collect();
         consumers.certificates.extend(self.objects(kinds::CERTIFICATE).filter(|certificate| {
             certificate.text("/spec/issuerRef/kind") == Some(kinds::CLUSTER_ISSUER.name)
@@ -88,7 +91,9 @@ impl Inventory {
     fn workload<'a>(&'a self, kind: Kind, object: &'a Object, secrets: &[(Option<&str>, &str)]) -> Option<Workload<'a>> {
         let canary = |target: &str| {
             let mut canaries = self.objects(kinds::CANARY).filter(|canary| canary.namespace() == object.namespace());
-            canaries.find(|canary| canary.text("/spec/targetRef/kind") == Some(kind.name) && canary.text("/spec/targetRef/name") == Some(target))
+            canaries.find(|canary| {
+                canary.text("/spec/targetRef/kind") == Some(kind.name) && canary.text("/spec/targetRef/name") == Some(target)
+            })
         };
         // The target of a Canary has no pods of its own, and a restart would start a release. Its primary has them.
         if canary(object.name()).is_some() {
@@ -136,7 +141,10 @@ impl Workload<'_> {
 impl Consumers<'_> {
     /// Returns the Secrets that have a copy of the key, as `NAMESPACE/NAME`.
     pub(crate) fn secrets(&self) -> Vec<String> {
-        self.copies.iter().map(|copy| format!("{}/{}", copy.external_secret.namespace().unwrap_or_default(), copy.secret)).collect()
+        self.copies
+            .iter()
+            .map(|copy| format!("{}/{}", copy.external_secret.namespace().unwrap_or_default(), copy.secret))
+            .collect()
     }
 
     /// Returns the workloads, as `KIND NAMESPACE/NAME`.

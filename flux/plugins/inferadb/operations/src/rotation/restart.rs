@@ -46,7 +46,12 @@ impl Site<'_> {
     async fn rollout(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Result<Poll<()>> {
         let Some(workload) = self.api.get(kind, namespace, name).await? else { return Ok(Poll::Done(())) };
         let pointers = if kind == kinds::DAEMON_SET {
-            ["/status/desiredNumberScheduled", "/status/currentNumberScheduled", "/status/updatedNumberScheduled", "/status/numberAvailable"]
+            [
+                "/status/desiredNumberScheduled",
+                "/status/currentNumberScheduled",
+                "/status/updatedNumberScheduled",
+                "/status/numberAvailable",
+            ]
         } else {
             ["/spec/replicas", "/status/replicas", "/status/updatedReplicas", "/status/availableReplicas"]
         };
@@ -70,13 +75,23 @@ impl Site<'_> {
         }
         let mut is_promoted = matches!(phase, "Succeeded" | "Initialized");
         for name in secrets {
-            let data = async |name: &str| Ok::<_, Error>(self.api.get(kinds::SECRET, namespace, name).await?.map(|mut secret| secret.0["data"].take()));
+            let data = async |name: &str| {
+                Ok::<_, Error>(self.api.get(kinds::SECRET, namespace, name).await?.map(|mut secret| secret.0["data"].take()))
+            };
             is_promoted &= data(name).await? == data(&format!("{name}{PRIMARY}")).await?;
         }
         if !is_promoted {
-            return Ok(Poll::Pending(format!("Flagger: {phase}, {}% of the requests", canary.number("/status/canaryWeight").unwrap_or_default())));
+            return Ok(Poll::Pending(format!(
+                "Flagger: {phase}, {}% of the requests",
+                canary.number("/status/canaryWeight").unwrap_or_default()
+            )));
         }
-        self.rollout(kinds::DEPLOYMENT, namespace, &format!("{}{PRIMARY}", canary.text("/spec/targetRef/name").unwrap_or_default())).await
+        self.rollout(
+            kinds::DEPLOYMENT,
+            namespace,
+            &format!("{}{PRIMARY}", canary.text("/spec/targetRef/name").unwrap_or_default()),
+        )
+        .await
     }
 
     /// Evicts the pods of one node at a time. They have no readiness probe, so their disruption budgets do not wait for the data.
@@ -127,7 +142,11 @@ impl Site<'_> {
         let check = async || {
             let sample = Sample::read(&self.api).await?;
             let is_new = sample.time > *first.get_or_insert(sample.time);
-            Ok(if is_new && sample.is_healthy() { Poll::Done(()) } else { Poll::Pending("waiting until the database is healthy".to_owned()) })
+            Ok(if is_new && sample.is_healthy() {
+                Poll::Done(())
+            } else {
+                Poll::Pending("waiting until the database is healthy".to_owned())
+            })
         };
         wait_until(step, timeout, check).await
     }

@@ -1,5 +1,3 @@
-//! Tests against a real API server with the real CRDs, which refuses objects with fields that they do not have.
+//! Tests against a real API server.
 
-mod cluster;
-mod status;
-mod support_bundle;
+mod with_schemas;

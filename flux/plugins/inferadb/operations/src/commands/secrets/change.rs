@@ -33,7 +33,8 @@ pub(super) async fn new_values(entry: &Entry, file: Option<&Path>) -> Result<Opt
         return Ok((entry.key != authority::KEY).then_some(generated));
     };
     let path = file.to_owned();
-    let read = move || if path == Path::new("-") { std::io::read_to_string(std::io::stdin()) } else { std::fs::read_to_string(path) };
+    let read =
+        move || if path == Path::new("-") { std::io::read_to_string(std::io::stdin()) } else { std::fs::read_to_string(path) };
     let text = tokio::task::spawn_blocking(read).await.unwrap_or_else(|error| Err(std::io::Error::other(error)));
     // Neither the parser's message nor a name is shown: they could be the secret, in the wrong place.
     let text = Secret::from(text.map_err(|error| Error::new(format!("cannot read the file in `--values`: {error}")))?);
@@ -41,7 +42,8 @@ pub(super) async fn new_values(entry: &Entry, file: Option<&Path>) -> Result<Opt
     if values.contains_key(MASTER_KEY) {
         return Err(refuse_master_key());
     }
-    if values.is_empty() || values.iter().any(|(name, value)| !entry.asked.contains(&name.as_str()) || value.expose().is_empty()) {
+    if values.is_empty() || values.iter().any(|(name, value)| !entry.asked.contains(&name.as_str()) || value.expose().is_empty())
+    {
         return Err(Error::new(format!("the values do not fit the key `{}`", entry.key)).next(values_advice(entry)));
     }
     Ok(Some(values))

@@ -75,7 +75,11 @@ pub(super) async fn run(args: &ListArgs) -> Result<Status> {
     }
     drop(step);
     args.output.print(&list)?;
-    Ok(if list.errors.is_empty() && list.secrets.iter().all(|entry| entry.is_stored) { Status::Success } else { Status::Findings })
+    Ok(if list.errors.is_empty() && list.secrets.iter().all(|entry| entry.is_stored) {
+        Status::Success
+    } else {
+        Status::Findings
+    })
 }
 
 async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<List> {
@@ -116,7 +120,8 @@ impl Report for List {
             table.row(&[&entry.environment, &entry.key, &age, &consumers.next().unwrap_or_else(|| "-".to_owned())]);
             consumers.for_each(|consumer| table.row(&["", "", "", &consumer]));
         }
-        let mut text = if self.secrets.is_empty() { "Found no secrets with these credentials.\n".to_owned() } else { table.text() };
+        let mut text =
+            if self.secrets.is_empty() { "Found no secrets with these credentials.\n".to_owned() } else { table.text() };
         for error in &self.errors {
             let _ = writeln!(text, "✗ {error}");
         }

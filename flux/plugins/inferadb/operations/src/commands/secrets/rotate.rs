@@ -138,7 +138,14 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
         (None, None) => {}
     }
     let clusters = sites.iter().map(|site| site.cluster.name.as_str()).collect();
-    args.output.print(&Rotated { environment, key: entry.key, properties, clusters, is_complete: failure.is_none(), smoke: outcomes })?;
+    args.output.print(&Rotated {
+        environment,
+        key: entry.key,
+        properties,
+        clusters,
+        is_complete: failure.is_none(),
+        smoke: outcomes,
+    })?;
     Ok(if failure.is_none() { Status::Success } else { Status::Findings })
 }
 
@@ -166,7 +173,8 @@ impl Rollout<'_> {
         for site in sites {
             let consumers = self.consumers(site);
             print_message(&format!("\n{} ({})", site.cluster.name, site.cluster.id()));
-            let lines: Vec<String> = consumers.secrets().iter().map(|secret| format!("Secret {secret}")).chain(consumers.workloads()).collect();
+            let lines: Vec<String> =
+                consumers.secrets().iter().map(|secret| format!("Secret {secret}")).chain(consumers.workloads()).collect();
             print_message(&format!("  {}", if lines.is_empty() { "nothing reads it".to_owned() } else { lines.join("\n  ") }));
         }
         print_message("");
