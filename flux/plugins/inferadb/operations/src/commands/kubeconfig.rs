@@ -20,7 +20,7 @@ use crate::provider::Provider;
 /// The file keeps its other contexts. An admin's context does not expire: kubectl renews its certificate with your credentials
 /// for the cloud. With `--group` or `--static`, the file contains the certificate, and needs no such credentials.
 ///
-/// Exit codes: 0 for success, 2 if the command fails, 3 if the cloud does not answer.
+/// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Use a cluster as an admin
@@ -46,7 +46,7 @@ pub struct KubeconfigArgs {
 ///
 /// The file keeps its other contexts. The context expires after `--ttl`. Its default node is the first control-plane node.
 ///
-/// Exit codes: 0 for success, 2 if the command fails, 3 if the cloud does not answer.
+/// Exit codes: 0 for success, 2 if the command fails.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   # Check the health of a cluster

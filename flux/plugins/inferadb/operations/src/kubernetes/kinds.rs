@@ -45,6 +45,9 @@ pub const HELM_RELEASE: Kind = Kind::new("helm.toolkit.fluxcd.io/v2", "HelmRelea
 pub const HELM_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "HelmRepository", "helmrepositories");
 pub const KUSTOMIZATION: Kind = Kind::new("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "kustomizations");
 pub const OCI_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "OCIRepository", "ocirepositories");
+pub const RESOURCE_SET: Kind = Kind::new("fluxcd.controlplane.io/v1", "ResourceSet", "resourcesets");
+pub const RESOURCE_SET_INPUT: Kind =
+    Kind::new("fluxcd.controlplane.io/v1", "ResourceSetInputProvider", "resourcesetinputproviders");
 
 pub const CANARY: Kind = Kind::new("flagger.app/v1beta1", "Canary", "canaries");
 pub const CERTIFICATE: Kind = Kind::new("cert-manager.io/v1", "Certificate", "certificates");

@@ -22,6 +22,8 @@ const LISTED: &[Kind] = &[
     kinds::GIT_REPOSITORY,
     kinds::OCI_REPOSITORY,
     kinds::HELM_REPOSITORY,
+    kinds::RESOURCE_SET_INPUT,
+    kinds::RESOURCE_SET,
     kinds::KUSTOMIZATION,
     kinds::HELM_RELEASE,
     kinds::CLUSTER_SECRET_STORE,

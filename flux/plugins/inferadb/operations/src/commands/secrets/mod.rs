@@ -22,7 +22,7 @@ pub struct SecretsArgs {
 #[derive(Debug, Subcommand)]
 enum Action {
     List(list::ListArgs),
-    Rotate(rotate::RotateArgs),
+    Rotate(Box<rotate::RotateArgs>),
 }
 
 pub(crate) async fn run(args: &SecretsArgs) -> Result<Status> {

@@ -30,6 +30,8 @@ const KINDS: &[Kind] = &[
     kinds::GIT_REPOSITORY,
     kinds::OCI_REPOSITORY,
     kinds::HELM_REPOSITORY,
+    kinds::RESOURCE_SET_INPUT,
+    kinds::RESOURCE_SET,
     kinds::KUSTOMIZATION,
     kinds::HELM_RELEASE,
     kinds::CLUSTER_SECRET_STORE,

@@ -11,6 +11,8 @@ const INPUTS: &[Kind] = &[
     kinds::GIT_REPOSITORY,
     kinds::OCI_REPOSITORY,
     kinds::HELM_REPOSITORY,
+    kinds::RESOURCE_SET_INPUT,
+    kinds::RESOURCE_SET,
     kinds::CLUSTER_SECRET_STORE,
     kinds::EXTERNAL_SECRET,
     kinds::CLUSTER_ISSUER,
