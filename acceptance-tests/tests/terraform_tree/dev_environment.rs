@@ -132,7 +132,9 @@ fn runs_the_documented_commands() {
 
     // Covers a run that was killed before Terraform wrote a state.
     for kind in ["volume", "network"] {
-        run(&format!("docker {kind} create --label inferadb.com/environment=dev --label inferadb.com/region=local inferadb.dev.left"));
+        run(&format!(
+            "docker {kind} create --label inferadb.com/environment=dev --label inferadb.com/region=local inferadb.dev.left"
+        ));
     }
     assert!(!existing_objects().is_empty());
     run(down);

@@ -44,7 +44,9 @@ pub(super) async fn describe(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::R
         None => false,
     };
     let zone = match &args.zone {
-        Some(zone) => if_exists(cloud.dns_zone(zone).await)?.map(|zone| json!({ "id": zone.id, "name_servers": zone.name_servers })),
+        Some(zone) => {
+            if_exists(cloud.dns_zone(zone).await)?.map(|zone| json!({ "id": zone.id, "name_servers": zone.name_servers }))
+        }
         None => None,
     };
     let mut resources = Vec::new();
@@ -83,8 +85,6 @@ async fn quotas(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::Result<Vec<Jso
             }
         }
     }
-    let report = |(quota, needed): (VcpuQuota, u32)| {
-        json!({ "name": quota.name, "limit": quota.limit, "used": quota.used, "needed": needed })
-    };
+    let report = |(quota, needed): (VcpuQuota, u32)| json!({ "name": quota.name, "limit": quota.limit, "used": quota.used, "needed": needed });
     Ok(needed.into_iter().map(report).collect())
 }

@@ -1,24 +1,19 @@
 //! Commands for people. Without arguments, the program is a Terraform provider.
 
 mod account;
+mod credentials;
+mod health;
 mod secrets;
 
-use std::fs::Permissions;
 use std::io::{self, Write};
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Parser, Subcommand};
 use clouds::CloudRegion;
-use talos::credentials::{ADMIN_GROUP, ADMIN_ROLE, expiry};
 use tf_provider::{Diagnostic, Diagnostics, Value};
-use time::format_description::well_known::Rfc3339;
-use zeroize::Zeroizing;
 
 use crate::cloud_settings::{CloudSettings, Connectors};
-use crate::credentials::{Issuer, check_role, parse_ttl};
 use crate::diagnostics::read_error;
 use crate::ids::MemberId;
 use crate::provider_data::ProviderData;
@@ -40,62 +35,12 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    Kubeconfig(KubeconfigArgs),
-    Talosconfig(TalosconfigArgs),
+    Kubeconfig(credentials::KubeconfigArgs),
+    Talosconfig(credentials::TalosconfigArgs),
+    Credential(credentials::CredentialArgs),
+    Health(health::HealthArgs),
     Account(account::AccountArgs),
     Secrets(secrets::SecretsArgs),
-}
-
-/// Print a short-lived kubeconfig for a cluster.
-///
-/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
-/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
-/// the cluster with the role `os:admin`.
-#[derive(Args, Debug)]
-#[command(after_long_help = "Examples:
-  # Use the cluster for an hour
-  terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --output kubeconfig
-  export KUBECONFIG=$PWD/kubeconfig
-
-  # Get only the permissions of the group `viewers`
-  terraform-provider-inferadb kubeconfig production/aws/us-east-1/nyc1/prod-nyc1 --group viewers")]
-struct KubeconfigArgs {
-    #[command(flatten)]
-    common: CommonArgs,
-    /// Kubernetes group of the user; can be repeated
-    #[arg(long = "group", value_name = "GROUP", default_value = ADMIN_GROUP, value_parser = clap::builder::NonEmptyStringValueParser::new())]
-    groups: Vec<String>,
-}
-
-/// Print a short-lived talosconfig for a cluster.
-///
-/// The command reads the cluster's secrets with your own credentials for its cloud, from the same places as the AWS CLI and the
-/// Docker CLI. On AWS, you need the permission `ec2:DescribeInstanceAttribute`. Without it, set `TALOSCONFIG` to a talosconfig of
-/// the cluster with the role `os:admin`.
-#[derive(Args, Debug)]
-#[command(after_long_help = "Examples:
-  # Show the services of all control-plane nodes
-  terraform-provider-inferadb talosconfig production/aws/us-east-1/nyc1/prod-nyc1 --role os:reader --output talosconfig
-  talosctl --talosconfig talosconfig services")]
-struct TalosconfigArgs {
-    #[command(flatten)]
-    common: CommonArgs,
-    /// Talos role of the user, such as `os:reader`; can be repeated
-    #[arg(long = "role", value_name = "ROLE", default_value = ADMIN_ROLE, value_parser = role)]
-    roles: Vec<String>,
-}
-
-#[derive(Args, Debug)]
-struct CommonArgs {
-    /// `id` of the `inferadb_cluster`, such as `production/aws/us-east-1/nyc1/prod-nyc1`
-    #[arg(value_name = "CLUSTER_ID", value_parser = cluster_id)]
-    cluster_id: String,
-    /// How long the credentials are valid, such as `90m` or `8h`
-    #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = parse_ttl)]
-    ttl: time::Duration,
-    /// File to write, which only you can read [default: standard output]
-    #[arg(long, short, value_name = "FILE")]
-    output: Option<PathBuf>,
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
@@ -105,10 +50,6 @@ fn cluster_id(text: &str) -> Result<String, String> {
 fn cloud_region(text: &str) -> Result<CloudRegion, String> {
     let (cloud, region) = text.split_once('/').ok_or("expected a cloud and a region, such as `aws/us-east-1`")?;
     Ok(CloudRegion { provider_type: cloud.parse()?, provider_region: region.to_owned() })
-}
-
-fn role(text: &str) -> Result<String, String> {
-    check_role(text).map(|()| text.to_owned())
 }
 
 /// Returns whether the program was started with a command. Terraform uses no arguments, and developers use `--debug`.
@@ -140,48 +81,27 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
 async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
     let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null)?;
     let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
-    let (text, file) = match command {
-        Command::Kubeconfig(KubeconfigArgs { common, groups }) => {
-            let issuer = Issuer::open(&provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-            (issuer.kubernetes(groups, common.ttl)?.kubeconfig, common.output.as_deref())
-        }
-        Command::Talosconfig(TalosconfigArgs { common, roles }) => {
-            let issuer = Issuer::open(&provider, &common.cluster_id, "`CLUSTER_ID`").await?;
-            (issuer.talosconfig(roles, common.ttl)?, common.output.as_deref())
-        }
+    let text = match command {
+        Command::Kubeconfig(args) => Box::pin(credentials::kubeconfig(&provider, args)).await?,
+        Command::Talosconfig(args) => Box::pin(credentials::talosconfig(&provider, args)).await?,
+        Command::Credential(args) => Box::pin(credentials::credential(&provider, args)).await?,
+        Command::Health(args) => Box::pin(health::run(&provider, args)).await?.into(),
         Command::Account(args) => {
             let cloud = provider.connection(&args.cloud_region).await?.cloud;
-            let account = account::describe(&*cloud, args).await.map_err(|error| read_error("Cannot read the account", &error))?;
-            (Zeroizing::new(format!("{account:#}\n")), None)
+            let account =
+                account::describe(&*cloud, args).await.map_err(|error| read_error("Cannot read the account", &error))?;
+            format!("{account:#}\n").into()
         }
-        Command::Secrets(args) => (secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?, None),
+        Command::Secrets(args) => secrets::run(&*provider.connection(&args.cloud_region).await?.cloud, args).await?,
     };
-    Ok(write(&text, file)?)
+    let mut stdout = io::stdout().lock();
+    let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
+    written.map_err(|error| Diagnostic::error("Cannot write the output").detail(format!("{error}.")).into())
 }
 
 fn timeout() -> Diagnostics {
     let detail = format!("The cloud or the nodes did not respond within {} minutes. Try again.", TIMEOUT.as_secs() / 60);
     Diagnostic::error("Timeout").detail(detail).into()
-}
-
-/// Writes to standard output, or replaces a file with credentials.
-fn write(config: &str, output: Option<&Path>) -> Result<(), Diagnostic> {
-    let Some(path) = output else {
-        let mut stdout = io::stdout().lock();
-        let result = stdout.write_all(config.as_bytes()).and_then(|()| stdout.flush());
-        return result.map_err(|error| Diagnostic::error("Cannot write the output").detail(format!("{error}.")));
-    };
-    let failed = |error: &io::Error| Diagnostic::error(format!("Cannot write `{}`", path.display())).detail(format!("{error}."));
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut file = tempfile::Builder::new()
-        .permissions(Permissions::from_mode(0o600))
-        .tempfile_in(folder)
-        .map_err(|error| failed(&error))?;
-    file.write_all(config.as_bytes()).map_err(|error| failed(&error))?;
-    file.persist(path).map_err(|error| failed(&error.error))?;
-    let expiry = expiry(config).and_then(|expiry| expiry.format(&Rfc3339).ok()).unwrap_or_default();
-    print(&format!("Wrote `{}`. The credentials expire at {expiry}.", path.display()));
-    Ok(())
 }
 
 fn print(message: &str) {
@@ -196,18 +116,5 @@ mod tests {
     fn arguments_are_valid() {
         use clap::CommandFactory;
         Cli::command().debug_assert();
-    }
-
-    #[test]
-    fn replaces_files_that_others_can_read() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("kubeconfig");
-        std::fs::write(&path, "old").unwrap();
-        std::fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
-        write("new", Some(&path)).unwrap();
-        assert_eq!(std::fs::read_to_string(&path).unwrap(), "new");
-        assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
-        let missing = folder.path().join("missing/kubeconfig");
-        assert!(write("new", Some(&missing)).unwrap_err().summary().starts_with("Cannot write `"));
     }
 }

@@ -46,7 +46,8 @@ pub(super) async fn run(cloud: &dyn Cloud, args: &SecretsArgs) -> Result<Zeroizi
     let output = match &args.action {
         Action::List { prefix } => cloud.secrets(prefix).await.map(|secrets| {
             let seconds = |time| OffsetDateTime::from(time).unix_timestamp();
-            let entries = secrets.into_iter().map(|secret| json!({ "name": secret.name, "changed": secret.changed.map(seconds) }));
+            let entries =
+                secrets.into_iter().map(|secret| json!({ "name": secret.name, "changed": secret.changed.map(seconds) }));
             Zeroizing::new(format!("{}\n", entries.collect::<serde_json::Value>()))
         }),
         Action::Get { name } => cloud.read_secret(name).await.map(Option::unwrap_or_default),

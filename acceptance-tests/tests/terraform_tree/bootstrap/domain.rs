@@ -26,7 +26,8 @@ impl Resolver {
                 let servers = servers.lock().unwrap().clone();
                 let mut reply = Packet::parse(&buffer[..length]).unwrap().into_reply();
                 let domain = reply.questions[0].qname.clone();
-                let record = |server| ResourceRecord::new(domain.clone(), CLASS::IN, 60, RData::NS(NS(Name::new_unchecked(server))));
+                let record =
+                    |server| ResourceRecord::new(domain.clone(), CLASS::IN, 60, RData::NS(NS(Name::new_unchecked(server))));
                 reply.answers = servers.iter().map(|server| record(server.as_str())).collect();
                 if servers.is_empty() {
                     *reply.rcode_mut() = RCODE::NameError;
@@ -49,7 +50,8 @@ async fn create_and_destroy_staging(kind: Kind) {
         fork.variables.insert(format!("INFERADB_SECRET_{name}"), format!("planted-{name}"));
     }
     fork.init("staging", "--domain staging.example.com --admin-cidrs 127.0.0.0/8").await;
-    let mut session = fork.spawn(&format!("flux inferadb bootstrap staging --yes --until infrastructure --resolver {}", resolver.address));
+    let mut session =
+        fork.spawn(&format!("flux inferadb bootstrap staging --yes --until infrastructure --resolver {}", resolver.address));
     session.wait_for("staging.example.com is not delegated").await;
     assert!(!fork.sandbox.created().contains_key("CreateVpc"), "something costs money while the user delegates the domain");
     let output = session.output();
@@ -70,7 +72,10 @@ async fn create_and_destroy_staging(kind: Kind) {
     }
 
     let python = sandbox::python::interpreter().await.unwrap();
-    let backup = format!("import boto3; boto3.client('s3').put_object(Bucket='{}', Key='backup', Body=b'x')", generated["FDB_BACKUP_BUCKET"]);
+    let backup = format!(
+        "import boto3; boto3.client('s3').put_object(Bucket='{}', Key='backup', Body=b'x')",
+        generated["FDB_BACKUP_BUCKET"]
+    );
     fork.run(&format!("{} -c \"{backup}\"", python.display())).await.succeeds();
     let output = fork.run("flux inferadb destroy staging --confirm staging").await.succeeds();
     let objects = fork.sandbox.inventory().await.unwrap();

@@ -92,7 +92,9 @@ impl Fork {
             origin.display()
         );
         fs::write(fork.home.path().join(".gitconfig"), git_config).unwrap();
-        fork.run(&format!("git init -q --bare {} && git init -q && git remote add origin {url}", origin.display())).await.succeeds();
+        fork.run(&format!("git init -q --bare {} && git init -q && git remote add origin {url}", origin.display()))
+            .await
+            .succeeds();
         fork
     }
 

@@ -78,7 +78,9 @@ fn registry(path: &str, host: &str, authorization: &str, accept: &str) -> (u16, 
     if let Some(scope) = path.strip_prefix("/token?scope=repository:") {
         return if scope.starts_with("example/") { json(r#"{"token":"anonymous"}"#) } else { refusal(403) };
     }
-    let Some((name, tag)) = path.strip_prefix("/v2/").and_then(|rest| rest.split_once("/manifests/")) else { return refusal(404) };
+    let Some((name, tag)) = path.strip_prefix("/v2/").and_then(|rest| rest.split_once("/manifests/")) else {
+        return refusal(404);
+    };
     if authorization != "Bearer anonymous" {
         let challenge = format!("www-authenticate: Bearer realm=\"http://{host}/token\",scope=\"repository:{name}:pull\"");
         return (401, challenge, Vec::new());

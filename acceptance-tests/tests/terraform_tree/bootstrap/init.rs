@@ -9,7 +9,8 @@ use super::fork::Fork;
 /// Returns the findings of the rule `generated`, as `FILE:LINE`.
 async fn stale_files(fork: &Fork, cluster: &str) -> Vec<String> {
     let tools = program("kustomize").parent().unwrap().display().to_string();
-    let output = fork.run(&format!("PATH=$PATH:{tools} flux inferadb validate {cluster} --output json 2> /dev/null")).await.output;
+    let output =
+        fork.run(&format!("PATH=$PATH:{tools} flux inferadb validate {cluster} --output json 2> /dev/null")).await.output;
     let report: Json = serde_json::from_str(&output).unwrap();
     let findings = report["findings"].as_array().unwrap().iter().filter(|finding| finding["rule"] == "generated");
     findings.map(|finding| finding["file"].as_str().unwrap().to_owned()).collect()
@@ -37,7 +38,8 @@ async fn generates_everything_from_one_file() {
     assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
     fork.run("terraform fmt -check -recursive terraform").await.succeeds();
     assert_eq!(fork.run("flux inferadb init production").await.succeeds(), "All files of production are up to date.\n");
-    let placeholders = fork.run("grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' flux/clusters/prod-*").await;
+    let placeholders =
+        fork.run("grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' flux/clusters/prod-*").await;
     assert_eq!(placeholders.output, "");
 
     // With only that file, a clone of the original gets the same result.

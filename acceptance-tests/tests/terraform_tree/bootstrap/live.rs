@@ -93,7 +93,9 @@ async fn follow_the_guide(kind: Kind) {
         transcript += &format!("$ {command}\r\n{}", session.finish().await.succeeds());
     }
     // For the guide and the README.
-    let save = |name: &str, text: &str| fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), kind.program()), text).unwrap();
+    let save = |name: &str, text: &str| {
+        fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), kind.program()), text).unwrap()
+    };
     save("bootstrap", &transcript);
     for expected in ["costs about $", "Waiting for etcd", "database is ready", "apps is ready", "trial-nyc1 serves InferaDB"] {
         assert!(transcript.contains(expected), "{expected}");
@@ -108,7 +110,8 @@ async fn follow_the_guide(kind: Kind) {
     let versions = "get secrets,configmaps,fluxinstances -n flux-system -o jsonpath={..resourceVersion}";
     let before = (fork.sandbox.ledger().newest(), cluster.kubectl(versions).await);
     let clone = format!("git clone -q {} ~/second && cd ~/second", fork.git_url());
-    let again = fork.run(&format!("{clone} && flux inferadb bootstrap trial {smoke} --output json 2> ~/progress")).await.succeeds();
+    let again =
+        fork.run(&format!("{clone} && flux inferadb bootstrap trial {smoke} --output json 2> ~/progress")).await.succeeds();
     let again: Json = serde_json::from_str(&again).unwrap();
     assert_eq!((&again["plan"]["changes"], &again["smoke"][0]["passed"]), (&Json::Array(Vec::new()), &Json::Bool(true)));
     assert_eq!(fork.writes_after(before.0), Vec::<String>::new());

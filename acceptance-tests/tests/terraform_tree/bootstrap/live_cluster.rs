@@ -37,7 +37,13 @@ impl LiveCluster {
         let tools = harness.ancestors().nth(2).unwrap();
         let mut command = Command::new(&harness);
         command.args(["-test.run=TestServe", "-test.timeout=0", "-patience=1h", "-serve", cluster]);
-        command.arg("-repository").arg(fork.path("")).arg("-build").arg(tools).arg("-definitions").arg(schemas().join("crd-manifests"));
+        command
+            .arg("-repository")
+            .arg(fork.path(""))
+            .arg("-build")
+            .arg(tools)
+            .arg("-definitions")
+            .arg(schemas().join("crd-manifests"));
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let announced = tokio::time::timeout(Duration::from_mins(10), async {
@@ -67,7 +73,10 @@ impl LiveCluster {
         fs::create_dir_all(chart.join("templates")).unwrap();
         fs::write(chart.join("Chart.yaml"), "{apiVersion: v2, name: flux-operator, version: 1.0.0}").unwrap();
         fs::write(chart.join("templates/deployment.yaml"), DEPLOYMENT).unwrap();
-        let replace = format!("for word; do shift; case $word in oci://*/flux-operator) word={};; esac; set -- \"$@\" \"$word\"; done", chart.display());
+        let replace = format!(
+            "for word; do shift; case $word in oci://*/flux-operator) word={};; esac; set -- \"$@\" \"$word\"; done",
+            chart.display()
+        );
         fork.install("helm", &format!("{replace}\nexec {} \"$@\"", program("helm").display()));
         Self { _process: process, kubeconfig }
     }

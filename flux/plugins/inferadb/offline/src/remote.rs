@@ -66,7 +66,9 @@ pub fn git_access(url: &str, reference: &str, username: &str, password: &str) ->
         let response = client.send(&format!("{url}/info/refs?service={service}"), "*/*", Some(&authorization))?;
         let text = String::from_utf8_lossy(&response.body).into_owned();
         // A login page has the status 200 too.
-        Ok::<_, RemoteError>((is_granted(url, response.status)? && text.contains(&format!("# service={service}"))).then_some(text))
+        Ok::<_, RemoteError>(
+            (is_granted(url, response.status)? && text.contains(&format!("# service={service}"))).then_some(text),
+        )
     };
     let Some(references) = advertisement("git-upload-pack")? else { return Ok(None) };
     let commit = references.lines().find_map(|line| {

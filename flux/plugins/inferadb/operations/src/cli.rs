@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use inferadb_offline::{Status, output};
 
-use crate::commands::{bootstrap, destroy, init, smoke};
+use crate::commands::{bootstrap, destroy, init, kubeconfig, secrets, smoke, status, support_bundle};
 use crate::error::{Error, Result};
 
 /// The commands for running clusters.
@@ -12,7 +12,12 @@ use crate::error::{Error, Result};
 pub enum Command {
     Init(init::InitArgs),
     Bootstrap(bootstrap::BootstrapArgs),
+    Status(status::StatusArgs),
     Smoke(smoke::SmokeArgs),
+    Kubeconfig(kubeconfig::KubeconfigArgs),
+    Talosconfig(kubeconfig::TalosconfigArgs),
+    Secrets(secrets::SecretsArgs),
+    SupportBundle(support_bundle::SupportBundleArgs),
     Destroy(destroy::DestroyArgs),
 }
 
@@ -37,7 +42,12 @@ async fn dispatch(command: &Command) -> Result<Status> {
     match command {
         Command::Init(args) => Box::pin(init::run(args)).await,
         Command::Bootstrap(args) => Box::pin(bootstrap::run(args)).await,
-        Command::Destroy(args) => Box::pin(destroy::run(args)).await,
+        Command::Status(args) => Box::pin(status::run(args)).await,
         Command::Smoke(args) => Box::pin(smoke::run(args)).await,
+        Command::Kubeconfig(args) => Box::pin(kubeconfig::kubeconfig(args)).await,
+        Command::Talosconfig(args) => Box::pin(kubeconfig::talosconfig(args)).await,
+        Command::Secrets(args) => Box::pin(secrets::run(args)).await,
+        Command::SupportBundle(args) => Box::pin(support_bundle::run(args)).await,
+        Command::Destroy(args) => Box::pin(destroy::run(args)).await,
     }
 }

@@ -8,6 +8,7 @@
 mod certificates;
 mod cli;
 mod commands;
+mod database;
 mod deployment;
 pub mod duration;
 pub mod error;
@@ -18,9 +19,12 @@ pub mod process;
 pub mod progress;
 pub mod prompt;
 pub mod provider;
+mod redaction;
+mod rotation;
 pub mod secret;
 pub mod secret_store;
 pub mod smoke;
+mod status;
 mod terraform;
 
 pub use cli::{Command, run};

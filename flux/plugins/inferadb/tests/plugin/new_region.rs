@@ -15,7 +15,7 @@ const LONDON: [&str; 5] = ["new-region", "lon1", "--provider=aws", "--env=stagin
 fn tree() -> Repo {
     let root = repository();
     let repo = Repo::new(&[]);
-    for folder in ["flux", "terraform", "talos", "versions.yaml"] {
+    for folder in ["flux", "terraform", "talos", "versions.yaml", ".flux-inferadb.yaml"] {
         copy(&root.join(folder), &repo, folder);
     }
     regions::remove_added(repo.path());
@@ -84,7 +84,7 @@ fn refuses(repo: &Repo, arguments: &[&str], messages: &[&str]) {
 }
 
 fn validates(repo: &Repo) {
-    let ran = repo.run(&["validate", "--strict", "--skip-rule=schema-missing", "--vars", "flux/bootstrap.yaml"]);
+    let ran = repo.run(&["validate", "--skip-rule=schema-missing"]);
     assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
 }
 
@@ -162,11 +162,7 @@ fn adds_a_region_that_builds_and_validates() {
     }
     validates(&repo);
     let steps = ran.out.split("\nNext steps:\n").nth(1).unwrap();
-    for step in [
-        "1. Check that your AWS account",
-        "docs/tailnet-policy.md",
-        "   $ flux inferadb bootstrap staging lon1\n",
-    ] {
+    for step in ["1. Check that your AWS account", "docs/tailnet-policy.md", "   $ flux inferadb bootstrap staging lon1\n"] {
         assert!(steps.contains(step), "{step}: {steps}");
     }
     // A second run changes nothing.

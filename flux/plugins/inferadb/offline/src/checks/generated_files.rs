@@ -17,9 +17,10 @@ pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
         };
         let problems = problems.unwrap_or_else(|error| vec![(Location { file, line: 1 }, error.to_string())]);
         for cluster in checker.context.clusters {
-            let is_member = cluster.appliers().flat_map(Applier::objects).any(|object| {
-                object.name() == "cluster-settings" && object.0["data"]["ENVIRONMENT"] == name
-            });
+            let is_member = cluster
+                .appliers()
+                .flat_map(Applier::objects)
+                .any(|object| object.name() == "cluster-settings" && object.0["data"]["ENVIRONMENT"] == name);
             let Some(root) = cluster.appliers().next().filter(|_| is_member) else { continue };
             let violation = |(location, message)| Violation::of_applier(cluster, root, location, message);
             violations.extend(problems.iter().cloned().map(violation));

@@ -132,7 +132,12 @@ impl Environment {
             let has_type = |pool: &&Pool| prices.instance_type(&pool.machine_type).is_some_and(|(actual, _)| actual == name);
             let (price, pools) = (number(&facts["hour"]), || pools.iter().filter(has_type));
             add(&format!("`{name}`"), price, true, pools().map(|pool| pool.on_demand[0]).sum());
-            add(&format!("`{name}`, Spot"), price * number(&prices.0["spot_share"]), true, pools().map(|pool| pool.spot[0]).sum());
+            add(
+                &format!("`{name}`, Spot"),
+                price * number(&prices.0["spot_share"]),
+                true,
+                pools().map(|pool| pool.spot[0]).sum(),
+            );
         }
 
         let size = |pool: &Pool| pool.on_demand[0] + pool.spot[0];

@@ -54,7 +54,9 @@ impl Environment {
         }
         for (folder, settings) in self.clusters()? {
             let changes = self.cluster_settings(values, &settings).into_iter();
-            files.push(self.edit(format!("{folder}/cluster-settings.yaml"), changes.map(|(key, it)| (format!("/data/{key}"), it)))?);
+            files.push(
+                self.edit(format!("{folder}/cluster-settings.yaml"), changes.map(|(key, it)| (format!("/data/{key}"), it)))?,
+            );
             if let Some(url) = values.text("git_url") {
                 let change = [("/spec/sync/url".to_owned(), url.to_owned())];
                 files.push(self.edit(format!("{folder}/flux-system/flux-instance.yaml"), change)?);
@@ -153,9 +155,12 @@ impl Environment {
             ("IMAGE_REPOSITORY", text("image_repository")),
             ("ALLOWED_CLIENT_CIDRS", clients.is_array().then(|| clients.to_string())),
         ];
-        if let (Some(prefix), Some(region), Some(cloud_region), true) =
-            (bucket_prefix(values), current["REGION"].as_str(), current["PROVIDER_REGION"].as_str(), self.variable("backup").is_object())
-        {
+        if let (Some(prefix), Some(region), Some(cloud_region), true) = (
+            bucket_prefix(values),
+            current["REGION"].as_str(),
+            current["PROVIDER_REGION"].as_str(),
+            self.variable("backup").is_object(),
+        ) {
             let folder = format!("{}-{region}", self.name);
             let bucket = format!("{prefix}-{folder}-fdb-backup");
             let url = format!(

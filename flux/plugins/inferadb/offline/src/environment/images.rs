@@ -31,7 +31,8 @@ impl Environment {
         let is_service = |image: &Json| image["name"].as_str().is_some_and(|name| name.rsplit('/').next() == Some(service));
         let mut images = overlay["images"].as_array().into_iter().flatten().enumerate();
         let entry = images.find(|(_, image)| is_service(image));
-        let tag = entry.and_then(|(index, image)| Some((format!("/images/{index}/newTag"), image["newTag"].as_str()?.to_owned())));
+        let tag =
+            entry.and_then(|(index, image)| Some((format!("/images/{index}/newTag"), image["newTag"].as_str()?.to_owned())));
         tag.ok_or_else(|| Error::Usage(format!("{path}: the image `{service}` has no tag. Add it to `images`, with `newTag`.")))
     }
 

@@ -52,7 +52,9 @@ impl Environment {
         let names = Self::names(tree);
         if !names.contains(&name) {
             return Err(Error::Usage(if names.is_empty() {
-                format!("this repository has no environments in `{ROOTS}`. Run the command in your fork of InferaDB's deployment.")
+                format!(
+                    "this repository has no environments in `{ROOTS}`. Run the command in your fork of InferaDB's deployment."
+                )
             } else {
                 format!("unknown environment `{name}`. Use one of: {}.", names.join(", "))
             }));

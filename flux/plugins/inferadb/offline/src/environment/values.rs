@@ -44,11 +44,23 @@ const DOMAIN: &str = r"([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9
 /// Only environments on AWS declare it.
 const ON_AWS: &str = "allowed_account_ids";
 
-const fn required(key: &'static str, variable: &'static str, format: Format, example: &'static str, description: &'static str) -> Setting {
+const fn required(
+    key: &'static str,
+    variable: &'static str,
+    format: Format,
+    example: &'static str,
+    description: &'static str,
+) -> Setting {
     Setting { key, description, format, example, is_required: true, variable }
 }
 
-const fn optional(key: &'static str, variable: &'static str, format: Format, example: &'static str, description: &'static str) -> Setting {
+const fn optional(
+    key: &'static str,
+    variable: &'static str,
+    format: Format,
+    example: &'static str,
+    description: &'static str,
+) -> Setting {
     Setting { key, description, format, example, is_required: false, variable }
 }
 
@@ -71,7 +83,13 @@ pub static SETTINGS: &[Setting] = &[
         "Registry and path that contain the images engine, control and dashboard",
     ),
     required("allowed_client_cidrs", ON_AWS, Format::Cidrs, "[203.0.113.7/32]", "CIDR blocks allowed to reach InferaDB"),
-    required("email", "costs", Format::Text(r"[A-Za-z0-9._%+-]+@[A-Za-z0-9.-]+\.[A-Za-z]+"), "ops@example.com", "Email address for budget alerts"),
+    required(
+        "email",
+        "costs",
+        Format::Text(r"[A-Za-z0-9._%+-]+@[A-Za-z0-9.-]+\.[A-Za-z]+"),
+        "ops@example.com",
+        "Email address for budget alerts",
+    ),
     required("domain", "dns_zone", Format::Text(DOMAIN), "staging.example.com", "Domain that you delegate to this environment"),
     optional(
         "admin_cidrs",
@@ -81,7 +99,13 @@ pub static SETTINGS: &[Setting] = &[
         "CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet",
     ),
     optional("tailscale", "tailscale", Format::Flag, "false", "Whether each region has subnet routers. Defaults to `true`"),
-    optional("bucket_prefix", "bucket_prefix", Format::Text("[a-z0-9]([a-z0-9-]{0,14}[a-z0-9])?"), "example", "Prefix of bucket names. Defaults to `idb-ACCOUNT`"),
+    optional(
+        "bucket_prefix",
+        "bucket_prefix",
+        Format::Text("[a-z0-9]([a-z0-9-]{0,14}[a-z0-9])?"),
+        "example",
+        "Prefix of bucket names. Defaults to `idb-ACCOUNT`",
+    ),
     optional(
         "etcd_snapshot_bucket",
         "etcd_snapshots",
@@ -96,9 +120,27 @@ pub static SETTINGS: &[Setting] = &[
         "arn:aws:iam::123456789012:policy/example",
         "Policy that limits all IAM roles. Defaults to the one in terraform/accounts",
     ),
-    optional("delegations", "dns_zone", Format::Delegations, "{test.example.com: [ns-1.awsdns-01.org]}", "Name servers of subdomains in other accounts"),
-    optional("shared_account", ON_AWS, Format::Flag, "true", "Whether other environments may use the same account. Defaults to `false`"),
-    optional("activate_cost_tag", ON_AWS, Format::Flag, "true", "Whether the budget can see costs. Set it some hours after `bootstrap`"),
+    optional(
+        "delegations",
+        "dns_zone",
+        Format::Delegations,
+        "{test.example.com: [ns-1.awsdns-01.org]}",
+        "Name servers of subdomains in other accounts",
+    ),
+    optional(
+        "shared_account",
+        ON_AWS,
+        Format::Flag,
+        "true",
+        "Whether other environments may use the same account. Defaults to `false`",
+    ),
+    optional(
+        "activate_cost_tag",
+        ON_AWS,
+        Format::Flag,
+        "true",
+        "Whether the budget can see costs. Set it some hours after `bootstrap`",
+    ),
 ];
 
 impl Setting {
@@ -110,7 +152,9 @@ impl Setting {
     /// Returns the problem of an invalid value, and the next step.
     fn check(&self, value: &Json) -> Result<(), String> {
         let is_list_of = |value: &Json, is_valid: &dyn Fn(&str) -> bool| {
-            value.as_array().is_some_and(|items| !items.is_empty() && items.iter().all(|item| item.as_str().is_some_and(is_valid)))
+            value
+                .as_array()
+                .is_some_and(|items| !items.is_empty() && items.iter().all(|item| item.as_str().is_some_and(is_valid)))
         };
         let is_valid = match self.format {
             Format::Text(pattern) => value.as_str().is_some_and(|text| matches(pattern, text)),

@@ -175,7 +175,8 @@ async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Rem
         return Ok(remaining);
     }
     let prices = environment.prices()?;
-    let mut add = |kind: &str, name: String, cost: f64| remaining.push(Remainder { kind: kind.to_owned(), name, monthly_cost: Some(cost) });
+    let mut add =
+        |kind: &str, name: String, cost: f64| remaining.push(Remainder { kind: kind.to_owned(), name, monthly_cost: Some(cost) });
     if let Some(bucket) = environment.state_bucket(&deployment.values).filter(|_| account.has_bucket) {
         add("S3 bucket", bucket.clone(), 0.0);
         add("KMS key", format!("alias/{bucket}"), prices.get("month", "kms_key")?);
@@ -206,9 +207,15 @@ impl Report for Outcome {
         let total: f64 = self.remaining.iter().filter_map(|remainder| remainder.monthly_cost).sum();
         let mut text = format!("\n{}\n", table.text());
         let _ = if self.remaining.iter().any(|remainder| remainder.monthly_cost.is_none()) {
-            writeln!(text, "What costs `unknown` is in no state. Run `flux inferadb bootstrap {name} --until infrastructure`, and destroy again.")
+            writeln!(
+                text,
+                "What costs `unknown` is in no state. Run `flux inferadb bootstrap {name} --until infrastructure`, and destroy again."
+            )
         } else {
-            writeln!(text, "This costs ${total:.2} a month. To delete it too, follow \"Destroy\" in terraform/accounts/README.md.")
+            writeln!(
+                text,
+                "This costs ${total:.2} a month. To delete it too, follow \"Destroy\" in terraform/accounts/README.md."
+            )
         };
         text
     }

@@ -154,7 +154,9 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
     let default = match key {
         "account" => account_of_credentials(root, environment.name()).await,
         "git_url" => origin(root).await,
-        "allowed_client_cidrs" if has_terminal => blocking(|| Ok(remote::public_address())).await?.map(|address| format!("{address}/32")),
+        "allowed_client_cidrs" if has_terminal => {
+            blocking(|| Ok(remote::public_address())).await?.map(|address| format!("{address}/32"))
+        }
         _ => None,
     };
     let value = |text: &str| match setting.format {

@@ -3,4 +3,8 @@
 pub(crate) mod bootstrap;
 pub(crate) mod destroy;
 pub(crate) mod init;
+pub(crate) mod kubeconfig;
+pub(crate) mod secrets;
 pub(crate) mod smoke;
+pub(crate) mod status;
+pub(crate) mod support_bundle;

@@ -74,7 +74,10 @@ impl Deployment {
                 "your credentials are for the AWS account {actual}, but {} is in {expected}",
                 self.name()
             ))
-            .next(format!("Select other credentials with `AWS_PROFILE`, or correct `account` in `{}`.", self.environment.file()))),
+            .next(format!(
+                "Select other credentials with `AWS_PROFILE`, or correct `account` in `{}`.",
+                self.environment.file()
+            ))),
             _ => Ok(()),
         }
     }

@@ -23,7 +23,8 @@ fn container(deployment: &Deployment) -> String {
 /// Starts the registry at the address in `url`, and pushes `flux/` with its uncommitted changes.
 pub(crate) async fn push(deployment: &Deployment, cluster: &Cluster, url: &str, tag: &str) -> Result<()> {
     let invalid = |problem: String| {
-        Error::new(problem).next(format!("Set `url` in the FluxInstance of {} to an address near the end of its network.", cluster.name))
+        Error::new(problem)
+            .next(format!("Set `url` in the FluxInstance of {} to an address near the end of its network.", cluster.name))
     };
     let parts = url.strip_prefix("oci://").and_then(|rest| rest.split_once(":5000/"));
     let (address, path) = parts
@@ -62,9 +63,14 @@ pub(crate) async fn push(deployment: &Deployment, cluster: &Cluster, url: &str, 
         }
     }
     let revision = format!("{tag}@sha1:{}", git("rev-parse").arg("HEAD").output().await?.expose().trim());
-    let push = Program::new("flux").args(["push", "artifact", &format!("oci://127.0.0.1:{port}/{path}:{tag}"), "--insecure-registry"]);
+    let push =
+        Program::new("flux").args(["push", "artifact", &format!("oci://127.0.0.1:{port}/{path}:{tag}"), "--insecure-registry"]);
     // The same files give the same digest, so that Flux has nothing to do.
-    push.args(["--reproducible", "--source", "working-tree", "--revision", &revision, "--path"]).arg(artifact.path()).output().await.map(drop)
+    push.args(["--reproducible", "--source", "working-tree", "--revision", &revision, "--path"])
+        .arg(artifact.path())
+        .output()
+        .await
+        .map(drop)
 }
 
 /// Deletes the registry. A network can only be deleted when no container uses it.
@@ -91,7 +97,10 @@ pub(crate) async fn delete_leftovers(deployment: &Deployment) -> Result<()> {
 }
 
 fn own_label(deployment: &Deployment) -> Vec<String> {
-    vec![format!("--filter=label=inferadb.com/environment={}", deployment.name()), "--filter=label=inferadb.com/region=local".to_owned()]
+    vec![
+        format!("--filter=label=inferadb.com/environment={}", deployment.name()),
+        "--filter=label=inferadb.com/region=local".to_owned(),
+    ]
 }
 
 async fn list(kind: &str, filters: &[String]) -> Result<Vec<String>> {

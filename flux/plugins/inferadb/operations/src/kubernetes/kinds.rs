@@ -36,6 +36,7 @@ pub const DAEMON_SET: Kind = Kind::new("apps/v1", "DaemonSet", "daemonsets");
 pub const DEPLOYMENT: Kind = Kind::new("apps/v1", "Deployment", "deployments");
 pub const STATEFUL_SET: Kind = Kind::new("apps/v1", "StatefulSet", "statefulsets");
 pub const CRON_JOB: Kind = Kind::new("batch/v1", "CronJob", "cronjobs");
+pub const DISRUPTION_BUDGET: Kind = Kind::new("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 pub const JOB: Kind = Kind::new("batch/v1", "Job", "jobs");
 
 pub const FLUX_INSTANCE: Kind = Kind::new("fluxcd.controlplane.io/v1", "FluxInstance", "fluxinstances");
@@ -44,6 +45,9 @@ pub const HELM_RELEASE: Kind = Kind::new("helm.toolkit.fluxcd.io/v2", "HelmRelea
 pub const HELM_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "HelmRepository", "helmrepositories");
 pub const KUSTOMIZATION: Kind = Kind::new("kustomize.toolkit.fluxcd.io/v1", "Kustomization", "kustomizations");
 pub const OCI_REPOSITORY: Kind = Kind::new("source.toolkit.fluxcd.io/v1", "OCIRepository", "ocirepositories");
+pub const RESOURCE_SET: Kind = Kind::new("fluxcd.controlplane.io/v1", "ResourceSet", "resourcesets");
+pub const RESOURCE_SET_INPUT: Kind =
+    Kind::new("fluxcd.controlplane.io/v1", "ResourceSetInputProvider", "resourcesetinputproviders");
 
 pub const CANARY: Kind = Kind::new("flagger.app/v1beta1", "Canary", "canaries");
 pub const CERTIFICATE: Kind = Kind::new("cert-manager.io/v1", "Certificate", "certificates");

@@ -148,8 +148,11 @@ fn import_in(warning: &str) -> Option<String> {
 
 /// Refuses to create what another state may manage, and warns about resources whose IDs only the killed process knew.
 fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -> Result<Plan> {
-    let is_created = |address: &String| plan.changes.iter().any(|change| change.address == *address && change.action() == "create");
-    if let Some((_, text)) = plan.warnings.iter().find(|(address, text)| address.as_ref().is_some_and(is_created) && import_in(text).is_some()) {
+    let is_created =
+        |address: &String| plan.changes.iter().any(|change| change.address == *address && change.action() == "create");
+    if let Some((_, text)) =
+        plan.warnings.iter().find(|(address, text)| address.as_ref().is_some_and(is_created) && import_in(text).is_some())
+    {
         return Err(Error::new(text.clone()));
     }
     let is_anonymous = |change: &&Change| {
@@ -183,7 +186,10 @@ fn killed_commands(events: &[Event]) -> Vec<i64> {
 /// Returns a field of the lock in an error.
 fn field<'t>(output: &'t str, name: &str) -> Option<&'t str> {
     let lines = output.split_once("Lock Info:")?.1.lines();
-    lines.map(|line| line.trim_start_matches(['│', ' '])).find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
+    lines
+        .map(|line| line.trim_start_matches(['│', ' ']))
+        .find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))
+        .map(str::trim)
 }
 
 fn is_own_lock(output: &str, host: &str, killed: &[i64]) -> bool {
@@ -228,7 +234,8 @@ mod tests {
         let hook = |kind: &str, address: &str, id: Json| {
             Event(json!({"type": kind, "hook": {"resource": {"addr": address}, "action": "create", "id_value": id}}))
         };
-        let taken = json!({"type": "diagnostic", "diagnostic": {"severity": "error", "address": "c", "summary": "EntityAlreadyExists"}});
+        let taken =
+            json!({"type": "diagnostic", "diagnostic": {"severity": "error", "address": "c", "summary": "EntityAlreadyExists"}});
         let events = [
             hook("apply_start", "a", Json::Null),
             hook("apply_complete", "a", json!("1")),

@@ -51,7 +51,8 @@ impl Tool {
     /// that is not in Git.
     pub(super) fn variables(&self) -> Vec<(OsString, OsString)> {
         let cache = std::env::var_os("TF_PLUGIN_CACHE_DIR").unwrap_or_else(|| self.cache.clone().into());
-        let fixed = [("TF_IN_AUTOMATION", "1"), ("CHECKPOINT_DISABLE", "1"), ("TF_WORKSPACE", "default"), ("TF_DATA_DIR", ".terraform")];
+        let fixed =
+            [("TF_IN_AUTOMATION", "1"), ("CHECKPOINT_DISABLE", "1"), ("TF_WORKSPACE", "default"), ("TF_DATA_DIR", ".terraform")];
         let options = std::env::vars_os().map(|(name, _)| name).filter(|name| name.to_string_lossy().starts_with("TF_CLI_ARGS"));
         let fixed = fixed.into_iter().map(|(name, value)| (name.into(), value.into()));
         fixed.chain(options.map(|name| (name, OsString::new()))).chain([("TF_PLUGIN_CACHE_DIR".into(), cache)]).collect()

@@ -38,7 +38,10 @@ fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
         );
     }
     if environment.has_tailscale() {
-        add("Add the region's network, pod and DNS addresses to the tailnet's policy: docs/tailnet-policy.md".to_owned(), Vec::new());
+        add(
+            "Add the region's network, pod and DNS addresses to the tailnet's policy: docs/tailnet-policy.md".to_owned(),
+            Vec::new(),
+        );
     }
     add(
         "Commit and push the files. Then create the region, with its secrets and Flux.".to_owned(),

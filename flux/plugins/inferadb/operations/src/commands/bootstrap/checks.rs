@@ -54,7 +54,9 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         format!("AWS account {}{}", account.id, if run.includes(Phase::Infrastructure) { ", with enough vCPUs" } else { "" })
     });
 
-    if let (Some(domain), Some(zone), true) = (deployment.values.text("domain"), &account.zone, run.includes(Phase::Infrastructure)) {
+    if let (Some(domain), Some(zone), true) =
+        (deployment.values.text("domain"), &account.zone, run.includes(Phase::Infrastructure))
+    {
         delegation::check(run, domain, zone).await?;
     }
     let git = git::check(run, !without_flux.is_empty()).await?;

@@ -58,7 +58,9 @@ pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuber
     if let Some(running) = &running {
         check_synced_path(run, cluster, running)?;
     }
-    if let (Some(url), Some(tag), true) = (instance.text("/spec/sync/url"), instance.text("/spec/sync/ref"), cluster.is_on_docker()) {
+    if let (Some(url), Some(tag), true) =
+        (instance.text("/spec/sync/url"), instance.text("/spec/sync/ref"), cluster.is_on_docker())
+    {
         step.update("pushing the working tree");
         dev_registry::push(run.deployment, cluster, url, tag).await?;
     }
@@ -148,7 +150,8 @@ async fn install_operator(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuberne
 
 async fn apply_secret(kubernetes: &Kubernetes, name: &str, values: &[(&str, &str)]) -> Result<()> {
     let data: Json = values.iter().map(|(key, value)| (*key, STANDARD.encode(value))).collect();
-    let secret = json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name, "namespace": NAMESPACE }, "data": data });
+    let secret =
+        json!({ "apiVersion": "v1", "kind": "Secret", "metadata": { "name": name, "namespace": NAMESPACE }, "data": data });
     kubernetes.apply(kinds::SECRET, &Object(secret)).await.map(drop)
 }
 
@@ -166,7 +169,8 @@ async fn apply_address(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes
     let data = address.get(&cluster.region).ok_or_else(|| {
         Error::new(format!("Terraform has no address for {}", cluster.name)).next("Run the command without `--only`.")
     })?;
-    let metadata = json!({ "name": "cluster-address", "namespace": NAMESPACE, "labels": { "reconcile.fluxcd.io/watch": "Enabled" } });
+    let metadata =
+        json!({ "name": "cluster-address", "namespace": NAMESPACE, "labels": { "reconcile.fluxcd.io/watch": "Enabled" } });
     let config_map = json!({ "apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data });
     kubernetes.apply(kinds::CONFIG_MAP, &Object(config_map)).await.map(drop)
 }

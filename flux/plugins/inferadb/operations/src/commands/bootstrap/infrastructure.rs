@@ -135,7 +135,8 @@ pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<
     let deployment = run.deployment;
     if let (InfrastructurePlan::NeedsZone, Some(domain)) = (&planned, deployment.values.text("domain")) {
         let zone = deployment.account(run.first_cluster()?).await?.zone;
-        let zone = zone.ok_or_else(|| Error::new(format!("the zone {domain} does not exist")).next("Run the command without `--only`."))?;
+        let zone = zone
+            .ok_or_else(|| Error::new(format!("the zone {domain} does not exist")).next("Run the command without `--only`."))?;
         delegation::wait(run, domain, &zone).await?;
     }
     let names = run.clusters.iter().map(|cluster| cluster.name.as_str()).collect::<Vec<_>>().join(" and ");

@@ -88,7 +88,8 @@ fn missing_input(name: &str, checked: &Checked) -> Option<String> {
 fn first_in_order(kustomizations: &[Object], done: &[String]) -> Option<String> {
     let is_done = |name: &str| done.iter().any(|other| other == name);
     let waiting = kustomizations.iter().filter(|object| !is_done(object.name()));
-    let is_blocked = |object: &&Object| object.items("/spec/dependsOn").iter().any(|it| !is_done(it["name"].as_str().unwrap_or_default()));
+    let is_blocked =
+        |object: &&Object| object.items("/spec/dependsOn").iter().any(|it| !is_done(it["name"].as_str().unwrap_or_default()));
     waiting.min_by_key(is_blocked).map(|object| object.name().to_owned())
 }
 
@@ -102,7 +103,9 @@ async fn state(kubernetes: &Kubernetes, name: &str, revision: Option<&str>) -> R
     }
     // While its health checks run, a Kustomization does not say what they wait for.
     if object.condition("Ready").is_some_and(|ready| ready.status.is_none()) {
-        for kind in [kinds::EXTERNAL_SECRET, kinds::CERTIFICATE, kinds::HELM_RELEASE, kinds::FOUNDATIONDB_CLUSTER, kinds::DEPLOYMENT] {
+        for kind in
+            [kinds::EXTERNAL_SECRET, kinds::CERTIFICATE, kinds::HELM_RELEASE, kinds::FOUNDATIONDB_CLUSTER, kinds::DEPLOYMENT]
+        {
             let objects = kubernetes.list(kind, None).await?;
             let mut own = objects.iter().filter(|member| member.label("kustomize.toolkit.fluxcd.io/name") == Some(name));
             if let Some((member, why)) = own.find_map(|member| Some((member, waits_for(kind, member)?))) {
@@ -115,7 +118,8 @@ async fn state(kubernetes: &Kubernetes, name: &str, revision: Option<&str>) -> R
 
 fn waits_for(kind: kinds::Kind, object: &Object) -> Option<String> {
     if kind == kinds::DEPLOYMENT {
-        let [available, wanted] = ["/status/availableReplicas", "/spec/replicas"].map(|field| object.number(field).unwrap_or_default());
+        let [available, wanted] =
+            ["/status/availableReplicas", "/spec/replicas"].map(|field| object.number(field).unwrap_or_default());
         (available < wanted).then(|| format!("{available} of {wanted} pods are available"))
     } else if kind == kinds::FOUNDATIONDB_CLUSTER {
         (!object.is("/status/health/available")).then(|| "the database is not available yet".to_owned())

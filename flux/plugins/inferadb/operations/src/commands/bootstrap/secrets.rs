@@ -75,7 +75,9 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
 async fn collect(run: &Run<'_>, store: &SecretStore, entry: &Entry, asked: &[&str], need: Need) -> Result<Option<Properties>> {
     let (environment, values) = (&run.deployment.environment, &run.deployment.values);
     if entry.key == "etcd-snapshots" {
-        let properties = |bucket| [("bucket", bucket), ("region", store.region())].map(|(name, value)| (name.to_owned(), value.to_owned().into()));
+        let properties = |bucket| {
+            [("bucket", bucket), ("region", store.region())].map(|(name, value)| (name.to_owned(), value.to_owned().into()))
+        };
         return Ok(values.text("etcd_snapshot_bucket").map(|bucket| properties(bucket).into()));
     }
     let is_wanted = need == Need::Required || !(run.args.yes || (entry.key == "tailscale" && !values.has_tailscale(environment)));
@@ -122,7 +124,11 @@ impl Secrets {
         for key in self.existing.iter().copied().chain(self.new_keys()) {
             store.replicate(key).await?;
         }
-        step.finish(if created.is_empty() { "All secrets exist".to_owned() } else { format!("Stored the secrets {}", created.join(", ")) });
+        step.finish(if created.is_empty() {
+            "All secrets exist".to_owned()
+        } else {
+            format!("Stored the secrets {}", created.join(", "))
+        });
         Ok(())
     }
 }

@@ -49,7 +49,9 @@ impl Summary {
         let deployment = run.deployment;
         let changes = |phase, plan: Option<&Plan>| {
             let changes = plan.into_iter().flat_map(|plan| &plan.changes);
-            changes.map(|it| ResourceChange { phase, action: it.action().to_owned(), address: it.address.clone() }).collect::<Vec<_>>()
+            changes
+                .map(|it| ResourceChange { phase, action: it.action().to_owned(), address: it.address.clone() })
+                .collect::<Vec<_>>()
         };
         let mut all = changes("account", plans.account.as_ref().map(|account| &account.plan));
         all.extend(changes("infrastructure", plans.infrastructure.plan()));
@@ -64,7 +66,9 @@ impl Summary {
             awaits_zone: matches!(plans.infrastructure, InfrastructurePlan::NeedsZone),
             new_secrets: checked.secrets.new_keys(),
             installs_flux: checked.without_flux.clone(),
-            monthly_costs: items.map(|it| Cost { item: it.name.replace('`', ""), quantity: it.quantity, dollars: it.monthly() }).collect(),
+            monthly_costs: items
+                .map(|it| Cost { item: it.name.replace('`', ""), quantity: it.quantity, dollars: it.monthly() })
+                .collect(),
             unpriced_machine_types: estimate.map(|estimate| estimate.unpriced).unwrap_or_default(),
         })
     }

@@ -1,0 +1,30 @@
+//! What `secrets rotate` refuses before it reads anything. `live` has the rotations.
+
+use crate::workspace::Workspace;
+
+#[test]
+fn refuses_the_master_key_and_values_that_do_not_fit() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("prod-nyc1", &[]);
+    workspace.add_cluster("dev-local", &[("PROVIDER_REGION", "local")]);
+    let master_key = "control's master key cannot be rotated. It encrypts";
+    for (arguments, values, message) in [
+        ("master_key", "", master_key),
+        ("control-master-key --env prod", "", master_key),
+        ("control/MASTER_KEY --env prod", "", master_key),
+        ("control --env prod --values a", r#"{"smtp_host": "a", "master_key": "planted"}"#, master_key),
+        ("control --env prod --values a", r#"{"planted": "a"}"#, "smtp_host, smtp_username, smtp_password"),
+        ("slack --env prod --values a", "planted", "the values do not fit the key `slack`"),
+        ("slack --env prod --values a", r#"{"token": ""}"#, "the values do not fit the key `slack`"),
+        ("slack --env prod --values planted", "", "cannot read the file in `--values`"),
+        ("engine --env prod --values a", r#"{"private_key": "planted"}"#, "It is generated"),
+        ("slack --env prod", "", "the token of the Slack bot cannot be generated. Pass `--values FILE`"),
+        ("engines --env prod", "", "unknown key `engines`. Available: foundationdb-ca, engine,"),
+        ("engine", "", "Pass `--env`"),
+        ("engine --env dev", "", "`dev` has no secret store"),
+    ] {
+        workspace.write("a", values);
+        workspace.run(&format!("secrets rotate {arguments} --yes")).exits(2).says(message).hides(&["planted"]);
+    }
+    assert_eq!(workspace.read("provider/calls"), "");
+}
