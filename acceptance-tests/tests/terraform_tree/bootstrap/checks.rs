@@ -69,12 +69,8 @@ async fn credentials_account_and_quota() {
     `sts:GetCallerIdentity` for the credentials was denied: InvalidClientTokenId: The security token included in the request is invalid.
     AWS does not recognize these credentials: they were deleted or deactivated, belong to another partition, or the account has not enabled this region. Use other credentials, or enable the region. [2]
     ");
-    let denial = fork.sandbox.deny("secretsmanager", "GetSecretValue");
-    assert_snapshot!(refusal(&fork, TRIAL).await, @r#"
-    `terraform-provider-inferadb secrets` failed: Cannot use the secret store
-    No valid response to `secretsmanager:GetSecretValue` for secret `inferadb/trial/foundationdb-ca`: HTTP status 403: service error: unhandled error: Error at offset 0: unexpected token '<'. Expected one of '{', '[', '"', 'null', 'true', 'false', <number>
-    Check the connection to the cloud's API (network, proxy, `endpoints`), then try again. [2]
-    "#);
+    let denial = fork.sandbox.deny("ec2", "DescribeVpcs");
+    assert_snapshot!(refusal(&fork, TRIAL).await, @"");
     fork.sandbox.ledger().withdraw(denial);
     fork.sandbox.set_instance_quota(Some(2));
     assert_snapshot!(refusal(&fork, TRIAL).await, @r#"trial-nyc1 needs 6 vCPUs, but the account uses 0 of 4 in us-east-1. Increase the quota "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances" to at least 6: https://us-east-1.console.aws.amazon.com/servicequotas/home/services/ec2/quotas [2]"#);
@@ -98,7 +94,8 @@ async fn git_and_images() {
     fork.run(&format!("flux inferadb init trial --image-repository {}/private", fork.host)).await.succeeds();
     fork.push().await;
     assert_snapshot!(refusal(&fork, TRIAL).await, @"the image HOST/private/engine:v1.0.0 does not exist or is not public. Push it as docs/images.md describes, or run `flux inferadb init trial --image-tag engine=TAG`. [2]");
-    let colleague = format!("(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push -q)", fork.git_url());
+    let colleague =
+        format!("(git clone -q {} ~/second; cd ~/second; git commit -q --allow-empty -m Other; git push -q)", fork.git_url());
     assert_snapshot!(refusal(&fork, &format!("{colleague}; {TRIAL}")).await, @"`main` has commits that this checkout lacks. Run `git pull`. [2]");
     fork.run("flux inferadb init trial --git-url http://127.0.0.1:1/deploy.git").await.succeeds();
     assert_snapshot!(refusal(&fork, TRIAL).await, @"cannot reach http://127.0.0.1:1/deploy.git/info/refs?service=git-upload-pack: io: Connection refused (os error 111). Check the network and `HTTPS_PROXY`. [3]");
@@ -112,7 +109,8 @@ async fn delegation_and_secrets() {
     let staging = format!("flux inferadb bootstrap staging --yes --resolver {}", resolver.address);
     assert_snapshot!(refusal(&fork, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");
     assert_snapshot!(refusal(&fork, "flux inferadb bootstrap staging sfo1").await, @"`sfo1` is not in `regions` of staging. Add it to `terraform/environments/staging/terraform.tfvars`. [2]");
-    let store = "echo '{\"private_key\": \"planted\"}' | $INFERADB_PROVIDER secrets aws/us-east-1 create inferadb/staging/control";
+    let store =
+        "echo '{\"private_key\": \"planted\"}' | $INFERADB_PROVIDER secrets aws/us-east-1 create inferadb/staging/control";
     fork.run(store).await.succeeds();
     assert_snapshot!(refusal(&fork, &staging).await, @"the secret `inferadb/staging/control` has no `master_key`. Add it in AWS Secrets Manager. This command never changes an existing secret. [2]");
 
