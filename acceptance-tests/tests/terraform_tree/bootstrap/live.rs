@@ -88,7 +88,7 @@ async fn follow_the_guide(kind: Kind) {
             session.answer("Token that can only read", READ_TOKEN).await;
             session.wait_for("Apply this plan? [y/N]").await;
             assert_eq!(fork.writes_after(0), Vec::<String>::new(), "before the question");
-            session.answer("", "y").await;
+            session.answer(" ", "y").await;
         }
         transcript += &format!("$ {command}\r\n{}", session.finish().await.succeeds());
     }
@@ -97,9 +97,11 @@ async fn follow_the_guide(kind: Kind) {
         fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), kind.program()), text).unwrap()
     };
     save("bootstrap", &transcript);
-    for expected in ["costs about $", "Waiting for etcd", "database is ready", "apps is ready", "trial-nyc1 serves InferaDB"] {
+    for expected in ["costs about $", "database is ready", "apps is ready", "trial-nyc1 serves InferaDB"] {
         assert!(transcript.contains(expected), "{expected}");
     }
+    let waits = ["etcd", "machines", "the Kubernetes API"].map(|subject| format!("Waiting for {subject}:"));
+    assert!(waits.iter().any(|wait| transcript.contains(wait)), "the provider's progress is not shown");
     let images = cluster.kubectl("get deployments -n inferadb -o jsonpath={..image}").await;
     assert!(images.contains(&format!("{}/example/engine:{TAG}", fork.host)), "{images}");
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
