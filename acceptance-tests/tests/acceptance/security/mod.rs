@@ -3,6 +3,7 @@
 mod bucket_owners;
 mod credentials;
 mod oidc_issuer;
+mod other_environments;
 mod permissions;
 mod renewed_credentials;
 mod secrets;

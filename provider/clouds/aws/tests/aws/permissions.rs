@@ -8,6 +8,9 @@ use serde_json::Value;
 /// A call that needs no permission.
 const ALWAYS_ALLOWED: &str = "sts:GetCallerIdentity";
 
+/// The policies require a permissions boundary, so they do not allow the call that removes it.
+const NEVER_ALLOWED: &str = "iam:DeleteRolePermissionsBoundary";
+
 /// Size limit of a managed policy, without white space (IAM user guide, "IAM and AWS STS quotas").
 const MAX_CHARACTERS: usize = 6144;
 
@@ -54,7 +57,7 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
 
 fn is_operation(literal: &str) -> bool {
     let Some((service, name)) = literal.split_once(':') else { return false };
-    ["autoscaling", "ebs", "ec2", "elasticloadbalancing", "iam", "route53", "s3", "servicequotas", "sts"].contains(&service)
+    ["autoscaling", "ebs", "ec2", "elasticloadbalancing", "iam", "route53", "s3", "secretsmanager", "servicequotas", "sts"].contains(&service)
         && name.starts_with(|c: char| c.is_ascii_uppercase())
         && name.chars().all(|c| c.is_ascii_alphanumeric())
 }
@@ -62,6 +65,7 @@ fn is_operation(literal: &str) -> bool {
 fn required() -> BTreeSet<String> {
     let mut required = called();
     required.remove(ALWAYS_ALLOWED);
+    required.remove(NEVER_ALLOWED);
     required.extend(IMPLICIT.map(str::to_owned));
     required
 }
@@ -78,6 +82,7 @@ fn documented_policy_matches_the_calls() {
     let allowed: BTreeSet<String> = policies
         .iter()
         .flat_map(|policy| policy["Statement"].as_array().unwrap())
+        .filter(|statement| statement["Effect"] == "Allow")
         .flat_map(|statement| statement["Action"].as_array().unwrap())
         .map(|action| action.as_str().unwrap().to_owned())
         .collect();

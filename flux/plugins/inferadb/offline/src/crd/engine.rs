@@ -152,6 +152,13 @@ impl Engine {
         self.none.as_ref()?.execute(&self.context()).ok()
     }
 
+    /// Returns `optional.of(value)`.
+    pub(super) fn some(&self, value: Value) -> Option<Value> {
+        let mut context = self.context();
+        context.add_variable_from_value("self", value);
+        self.env.compile("optional.of(self)").ok()?.execute(&context).ok()
+    }
+
     fn convert(&self, program: &Program, text: &str) -> Option<Value> {
         let mut context = self.context();
         context.add_variable_from_value("self", text.to_owned());
