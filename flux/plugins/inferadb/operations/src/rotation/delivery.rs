@@ -1,4 +1,5 @@
-//! Waits until the Secrets of a cluster have a new version. It compares their contents, because a status can describe the old one.
+//! Waits until the Secrets of a cluster have a new version. It compares their contents, because a status can describe the old
+//! one.
 
 use std::time::Duration;
 
