@@ -122,10 +122,16 @@ prod         foundationdb-ca  40d  Deployment inferadb/fdb-status
     assert_eq!((restarts(), services.allowed_checks()), (vec!["inferadb-control-primary".to_owned()], 1));
 
     workspace.write("values.json", r#"{"smtp_password": "planted-new-smtp"}"#);
-    let json = run("control --values values.json --yes -o json").exits(0).json();
-    assert!(json["isComplete"] == true && json["smoke"][0]["passed"] == true, "{json}");
+    // The same API server also plays the standby, which goes first and gets no smoke test.
+    workspace.shell("cp provider/prod-nyc1.kubeconfig provider/prod-sfo1.kubeconfig");
+    let rotated = run("control --values values.json --yes -o json").exits(0);
+    workspace.shell("rm provider/prod-sfo1.kubeconfig");
+    let position = |cluster: &str| rotated.stderr.find(&format!("✓ Restarted Deployment inferadb/mailer in {cluster}")).unwrap();
+    assert!(position("prod-sfo1") < position("prod-nyc1"));
+    let json = rotated.json();
+    assert!(json["isComplete"] == true && json["smoke"].as_array().unwrap().len() == 1, "{json}");
     expected["smtp_password"] = json!(cluster.secret_value("inferadb/control-email", "password"));
-    assert_eq!((stored(workspace, "control"), restarts()), (expected, vec!["mailer".to_owned()]));
+    assert_eq!((stored(workspace, "control"), restarts()), (expected, vec!["mailer".to_owned(); 2]));
     assert_eq!(stored(workspace, "control")["smtp_password"], "planted-new-smtp");
 
     services.inject(Fault::WrongAudience);
