@@ -100,8 +100,8 @@ async fn follow_the_guide(kind: Kind) {
     for expected in ["costs about $", "database is ready", "apps is ready", "trial-nyc1 serves InferaDB"] {
         assert!(transcript.contains(expected), "{expected}");
     }
-    let waits = ["etcd", "machines", "the Kubernetes API"].map(|subject| format!("Waiting for {subject}:"));
-    assert!(waits.iter().any(|wait| transcript.contains(wait)), "the provider's progress is not shown");
+    let mut waits = transcript.split("resources. Waiting for ").skip(1);
+    assert!(waits.any(|wait| !wait.starts_with("aws_") && !wait.starts_with("inferadb_")), "the provider's progress is not shown");
     let images = cluster.kubectl("get deployments -n inferadb -o jsonpath={..image}").await;
     assert!(images.contains(&format!("{}/example/engine:{TAG}", fork.host)), "{images}");
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");

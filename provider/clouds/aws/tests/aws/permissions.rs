@@ -57,7 +57,8 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
 
 fn is_operation(literal: &str) -> bool {
     let Some((service, name)) = literal.split_once(':') else { return false };
-    ["autoscaling", "ebs", "ec2", "elasticloadbalancing", "iam", "route53", "s3", "secretsmanager", "servicequotas", "sts"].contains(&service)
+    ["autoscaling", "ebs", "ec2", "elasticloadbalancing", "iam", "route53", "s3", "secretsmanager", "servicequotas", "sts"]
+        .contains(&service)
         && name.starts_with(|c: char| c.is_ascii_uppercase())
         && name.chars().all(|c| c.is_ascii_alphanumeric())
 }
