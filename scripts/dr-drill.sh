@@ -88,6 +88,9 @@ if [ -z "${1:-}" ] && ! staging plan -input=false -detailed-exitcode; then
   exit 1
 fi
 
+# Tells the workflow that it may clean up. Before this point, the region would be that of another drill.
+echo started=true >>"${GITHUB_OUTPUT:-/dev/null}"
+
 work=$(mktemp -d)
 export KUBECONFIG=$work/kubeconfig
 replicating=false

@@ -66,15 +66,15 @@ jobs:
           oauth-client-id: ${{ vars.TAILSCALE_CLIENT_ID }}
           oauth-secret: ${{ secrets.TAILSCALE_CLIENT_SECRET }}
           tags: tag:ci-staging
-      - id: aws
-        uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
+      - uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
         with:
           role-to-assume: ${{ vars.AWS_ROLE_ARN }}
           role-duration-seconds: 14400
           aws-region: us-east-1
-      - run: scripts/dr-drill.sh
+      - id: drill
+        run: scripts/dr-drill.sh
         timeout-minutes: 150 # leaves time to clean up
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
-      - if: (failure() || cancelled()) && steps.aws.outcome == 'success'
+      - if: (failure() || cancelled()) && steps.drill.outputs.started == 'true'
         run: scripts/dr-drill.sh clean-up

@@ -66,11 +66,14 @@ fn drill(staging: &Staging<'_>, arguments: &[&str], failing: &str) -> (bool, Vec
         .env("PATH", format!("{}:{}", scripts.display(), std::env::var("PATH").unwrap()))
         .envs([("GIT_PASSWORD", "token"), ("TERRAFORM", "terraform"), ("PROVIDER", "provider"), ("FAIL", failing)])
         .env("WORLD", world.path(""))
+        .env("GITHUB_OUTPUT", world.path("outputs"))
         .env("TMPDIR", world.path("out"))
         .output()
         .unwrap();
     assert_eq!(fs::read_dir(world.path("out")).unwrap().count(), 0, "the kubeconfig and the plans must be deleted");
     let calls = world.read("calls");
+    let has_started = fs::read_to_string(world.path("outputs")).is_ok_and(|outputs| outputs == "started=true\n");
+    assert_eq!(has_started, calls.contains(" -out="), "the workflow must clean up unless the drill has refused to start");
     let steps = calls.split_inclusive('\n').filter_map(|call| STEPS.iter().position(|step| call.contains(step)));
     (output.status.success(), steps.collect())
 }
@@ -94,6 +97,18 @@ fn the_drill_cleans_up_whatever_it_has_started() {
         let result = drill(&Staging::default(), &[], failing);
         assert_eq!(result, (failing == "nothing", expected.to_vec()), "if `{failing}` fails");
     }
+}
+
+/// A drill refuses to start while the region of another one exists.
+#[test]
+fn the_workflow_cleans_up_only_after_its_own_drill() {
+    let workflow = fs::read_to_string(repository().join(".github/workflows/dr-drill.yaml")).unwrap();
+    let workflow: serde_json::Value = serde_saphyr::from_str(&workflow).unwrap();
+    let steps = workflow["jobs"]["drill"]["steps"].as_array().unwrap();
+    let step = |command: &str| steps.iter().find(|step| step["run"] == command).unwrap();
+    let id = step("scripts/dr-drill.sh")["id"].as_str().unwrap();
+    let condition = step("scripts/dr-drill.sh clean-up")["if"].as_str().unwrap();
+    assert!(condition.ends_with(&format!("&& steps.{id}.outputs.started == 'true'")), "{condition}");
 }
 
 #[test]

@@ -56,6 +56,8 @@ pub(crate) fn assert_limited_permissions(resources: &[Json]) {
             assert!(!reads_user_data.iter().any(|part| action.contains(part)), "{statement}");
             let only_finds = [":Describe", "route53:List", "route53:GetChange"].iter().any(|part| action.contains(part));
             assert!(only_finds || statement["Resource"] != "*" || statement["Condition"].is_object(), "{statement}");
+            let names_owner = statement["Condition"]["StringEquals"]["s3:ResourceAccount"] == "123456789012";
+            assert!(!action.starts_with("s3:") || names_owner, "any account can take the name of a bucket: {statement}");
         }
     }
 }

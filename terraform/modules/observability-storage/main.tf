@@ -1,5 +1,8 @@
 locals {
   buckets = { for store in keys(var.stores) : store => "${var.bucket_prefix}-${var.environment}-${var.region}-${store}" }
+
+  # If a bucket is deleted, any account can take its name.
+  in_own_account = { StringEquals = { "s3:ResourceAccount" = split(":", var.oidc_provider_arn)[4] } }
 }
 
 resource "aws_s3_bucket" "this" {
@@ -101,16 +104,18 @@ module "role" {
       Version = "2012-10-17"
       Statement = concat([
         {
-          Sid      = "List"
-          Effect   = "Allow"
-          Action   = ["s3:ListBucket", "s3:GetBucketLocation"]
-          Resource = "arn:aws:s3:::${each.value}"
+          Sid       = "List"
+          Effect    = "Allow"
+          Action    = ["s3:ListBucket", "s3:GetBucketLocation"]
+          Resource  = "arn:aws:s3:::${each.value}"
+          Condition = local.in_own_account
         },
         {
-          Sid      = "Objects"
-          Effect   = "Allow"
-          Action   = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]
-          Resource = "arn:aws:s3:::${each.value}/*"
+          Sid       = "Objects"
+          Effect    = "Allow"
+          Action    = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]
+          Resource  = "arn:aws:s3:::${each.value}/*"
+          Condition = local.in_own_account
         },
         ], var.kms_key_arn == null ? [] : [
         {

@@ -110,9 +110,10 @@ locals {
     # siderolabs/talos-backup, pkg/s3/s3.go. An upload in parts also needs `kms:Decrypt`.
     etcd-snapshots = [
       {
-        Sid      = "Upload"
-        Action   = ["s3:AbortMultipartUpload", "s3:PutObject"]
-        Resource = "${local.etcd_snapshot_bucket}/${var.cluster_name}/*"
+        Sid       = "Upload"
+        Action    = ["s3:AbortMultipartUpload", "s3:PutObject"]
+        Resource  = "${local.etcd_snapshot_bucket}/${var.cluster_name}/*"
+        Condition = { StringEquals = { "s3:ResourceAccount" = coalesce(var.etcd_snapshot_bucket_owner, local.account) } }
       },
       # Whichever key the bucket has. With a bucket key, the encryption context is the bucket instead of the object.
       {

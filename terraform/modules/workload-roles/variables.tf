@@ -87,6 +87,12 @@ variable "etcd_snapshot_bucket" {
   }
 }
 
+variable "etcd_snapshot_bucket_owner" {
+  description = "ID of the AWS account that must own `etcd_snapshot_bucket`. Defaults to the account of the cluster."
+  type        = string
+  default     = null
+}
+
 variable "permissions_boundary" {
   description = "ARN of the policy that limits the permissions of the roles."
   type        = string

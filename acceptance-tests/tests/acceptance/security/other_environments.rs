@@ -36,7 +36,7 @@ def is_denied(attack):
     return False
 "#;
 
-const ATTACKS: [&str; 24] = [
+const ATTACKS: [&str; 25] = [
     "ec2.describe_instance_attribute(InstanceId=instance, Attribute='userData')",
     "ec2.create_tags(Resources=[instance], Tags=tag('test'))",
     "ec2.delete_tags(Resources=[instance], Tags=tag('production'))",
@@ -45,6 +45,7 @@ const ATTACKS: [&str; 24] = [
     "ec2.create_security_group(GroupName='a', Description='a', VpcId=node['VpcId'])",
     "ec2.create_security_group(GroupName='a', Description='a', VpcId=unrelated, \
      TagSpecifications=[dict(ResourceType='security-group', Tags=tag('production'))])",
+    "ec2.create_tags(Resources=[unrelated], Tags=[dict(Key='InferaDB.com/environment', Value='test')])",
     "ec2.delete_volume(VolumeId=volume)",
     "ec2.delete_vpc(VpcId=unrelated)",
     "elb.register_targets(TargetGroupArn=targets['TargetGroupArn'], Targets=[dict(Id=instance)])",

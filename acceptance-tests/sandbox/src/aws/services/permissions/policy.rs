@@ -67,7 +67,10 @@ fn applies(statement: &Json, permission: &Permission) -> Option<bool> {
     let mut applies = has_resource && names("Action", &permission.action);
     for (operator, keys) in statement["Condition"].as_object().into_iter().flatten() {
         for (key, expected) in keys.as_object()? {
-            applies &= holds(operator, &texts(expected), permission.context.get(key).map_or(&[], Vec::as_slice))?;
+            // The names of condition keys ignore case, also the key of a tag in them. Values do not.
+            let matching = permission.context.iter().filter(|(name, _)| name.eq_ignore_ascii_case(key));
+            let actual: Vec<String> = matching.flat_map(|(_, values)| values.clone()).collect();
+            applies &= holds(operator, &texts(expected), &actual)?;
         }
     }
     Some(applies)
