@@ -40,7 +40,7 @@ fn nodes(text: &str) -> Result<(String, u32), String> {
 pub(super) async fn describe(cloud: &dyn Cloud, args: &AccountArgs) -> clouds::Result<Json> {
     let id = cloud.account().await?;
     let has_bucket = match &args.bucket {
-        Some(bucket) => if_exists(cloud.bucket(bucket).await)?.is_some(),
+        Some(bucket) => if_exists(cloud.bucket(bucket, None).await)?.is_some(),
         None => false,
     };
     let zone = match &args.zone {

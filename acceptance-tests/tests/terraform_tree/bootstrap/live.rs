@@ -1,5 +1,6 @@
 //! The trial, from an empty account to a passing smoke test and back.
 
+use std::fmt::Write as _;
 use std::fs;
 
 use acceptance_tests::terraform::Kind;
@@ -90,11 +91,11 @@ async fn follow_the_guide(kind: Kind) {
             assert_eq!(fork.writes_after(0), Vec::<String>::new(), "before the question");
             session.answer(" ", "y").await;
         }
-        transcript += &format!("$ {command}\r\n{}", session.finish().await.succeeds());
+        write!(transcript, "$ {command}\r\n{}", session.finish().await.succeeds()).unwrap();
     }
     // For the guide and the README.
     let save = |name: &str, text: &str| {
-        fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), kind.program()), text).unwrap()
+        fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), kind.program()), text).unwrap();
     };
     save("bootstrap", &transcript);
     for expected in ["costs about $", "database is ready", "apps is ready", "trial-nyc1 serves InferaDB"] {
@@ -131,7 +132,7 @@ async fn follow_the_guide(kind: Kind) {
         if command.starts_with("flux inferadb destroy") {
             session.answer("Type `trial` to delete it:", "trial").await;
         }
-        transcript += &format!("$ {command}\r\n{}", session.finish().await.output);
+        write!(transcript, "$ {command}\r\n{}", session.finish().await.output).unwrap();
         save("afterwards", &transcript);
     }
     assert_only_listed_remain(&fork, &transcript).await;
