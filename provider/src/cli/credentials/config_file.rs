@@ -48,7 +48,9 @@ fn parse(text: &str) -> Option<Map<String, Json>> {
 }
 
 pub(super) fn to_yaml(config: &Json) -> Result<Zeroizing<String>, Diagnostic> {
-    let text = serde_saphyr::to_string(config).map(Zeroizing::new);
+    // Each value on one line, as kubectl writes it.
+    let options = serde_saphyr::ser_options! { prefer_block_scalars: false };
+    let text = serde_saphyr::to_string_with_options(config, options).map(Zeroizing::new);
     text.map_err(|error| Diagnostic::error("Cannot write the credentials").detail(format!("{error}.")))
 }
 
@@ -149,6 +151,14 @@ mod tests {
         assert_eq!((&merged["current-context"], &merged["preferences"]), (&json!("a"), &json!({ "a": "b" })));
         assert!(link.is_symlink() && !folder.path().join("config.lock").exists());
         assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    #[test]
+    fn keeps_each_value_on_one_line() {
+        let (data, hint) = ("A".repeat(900), "two\nlines: # 1");
+        let text = to_yaml(&json!({ "data": data, "hint": hint })).unwrap();
+        assert!(text.starts_with(&format!("data: {data}\n")) && text.lines().count() == 2, "{}", *text);
+        assert_eq!(parse(&text).unwrap()["hint"], hint);
     }
 
     #[test]

@@ -26,6 +26,9 @@ pub(super) fn diagnose_inputs(snapshot: &Snapshot, status: &mut ClusterStatus) {
             diagnose(*kind, object, status);
         }
     }
+    if snapshot.list(kinds::KUSTOMIZATION).is_some_and(<[Object]>::is_empty) {
+        status.error("Flux", format!("it applies nothing. Run `flux inferadb bootstrap {}`", status.environment));
+    }
 }
 
 /// Diagnoses what fails because a workload does.
@@ -33,9 +36,6 @@ pub(super) fn diagnose_appliers(snapshot: &Snapshot, status: &mut ClusterStatus)
     for canary in snapshot.objects(kinds::CANARY).iter().filter(|canary| canary.text("/status/phase") == Some("Failed")) {
         let message = canary.condition("Promoted").map(|promoted| promoted.message).unwrap_or_default();
         status.error(subject(kinds::CANARY, canary), format!("rolled back: {message}"));
-    }
-    if snapshot.list(kinds::KUSTOMIZATION).is_some_and(<[Object]>::is_empty) {
-        status.error("Flux", format!("it applies nothing. Run `flux inferadb bootstrap {}`", status.environment));
     }
     for kind in [kinds::HELM_RELEASE, kinds::KUSTOMIZATION] {
         let waits = |object: &&Object| object.condition("Ready").is_some_and(|ready| ready.reason == "DependencyNotReady");
