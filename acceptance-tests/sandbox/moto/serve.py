@@ -75,6 +75,8 @@ def one_at_a_time(application):
     lock = threading.Lock()
 
     def call(environment, start_response):
+        # The sandbox's HTTP client leaves out the length of an empty body, which moto requires for `PutBucketAcl`.
+        environment.setdefault("CONTENT_LENGTH", "0")
         with lock:
             return application(environment, start_response)
 

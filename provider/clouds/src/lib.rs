@@ -53,8 +53,8 @@ pub use machine::{
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use region::{
-    DnsSpec, DnsState, DnsZone, ExistingNetwork, Failover, HealthCheckSpec, IngressState, NetworkCheck, NetworkProblem, NetworkSpec,
-    RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
+    DnsSpec, DnsState, DnsZone, ExistingNetwork, Failover, HealthCheckSpec, IngressState, NetworkCheck, NetworkProblem,
+    NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
 };
 pub use secrets::{SecretApi, StoredSecret};
 pub use tags::PREFIX as TAG_PREFIX;

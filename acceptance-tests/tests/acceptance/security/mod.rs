@@ -1,6 +1,9 @@
 //! Credentials, secrets and permissions.
 
+mod bucket_owners;
 mod credentials;
+mod oidc_issuer;
+mod other_environments;
 mod permissions;
 mod renewed_credentials;
 mod secrets;

@@ -81,7 +81,9 @@ impl SecretApi for Aws {
         if !missing.is_empty() {
             self.call(Api::SecretsManager, "secretsmanager:ReplicateSecretToRegions", describe(name))
                 .not_idempotent()
-                .send(|| client.replicate_secret_to_regions().secret_id(name).set_add_replica_regions(Some(missing.clone())).send())
+                .send(|| {
+                    client.replicate_secret_to_regions().secret_id(name).set_add_replica_regions(Some(missing.clone())).send()
+                })
                 .await?;
         }
         Ok(())

@@ -39,6 +39,7 @@ mod post_build;
 mod program;
 mod progress;
 mod re2;
+mod referenced_files;
 pub mod remote;
 mod render;
 mod resource_set;

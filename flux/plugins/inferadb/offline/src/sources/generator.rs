@@ -10,7 +10,7 @@ use super::name::source_name;
 use crate::error::{Error, Result};
 use crate::object::Object;
 use crate::source_ignore::{SourceIgnore, glob};
-use crate::tree::{Tree, join};
+use crate::tree::{Tree, join, join_secure, parent_of};
 use crate::yaml;
 
 /// More than any sensible pattern has.
@@ -63,6 +63,18 @@ pub(super) fn operations(generator: &Object, name: &str, aliases: &Aliases) -> R
         }
     }
     Ok(None)
+}
+
+/// Returns the files of the repository that the copy operations of an ExternalArtifact may read.
+pub(super) fn inputs(generator: &Object, name: &str, aliases: &Aliases) -> Vec<String> {
+    let mut files = Vec::new();
+    for operation in operations(generator, name, aliases).ok().flatten().unwrap_or_default() {
+        let Ok((source, pattern)) = resolve(operation["from"].as_str().unwrap_or_default(), aliases) else { continue };
+        let path = join_secure(pattern.find(['*', '?', '[', '{']).map_or(pattern, |start| parent_of(&pattern[..start])));
+        let found = source.tree.files_below(&path).into_iter().chain([path.as_str()]);
+        files.extend(found.filter(|file| source.tree.has_file(file)).filter_map(|file| source.repository_path(file)));
+    }
+    files
 }
 
 /// Matches a folder with a pattern such as `apps/{app}`. Returns the captured names.

@@ -123,8 +123,13 @@ impl Report for Summary {
         if !self.monthly_costs.is_empty() {
             let total: f64 = self.monthly_costs.iter().map(|cost| cost.dollars).sum();
             let _ = writeln!(text, "\nAt list prices, {} costs about ${total} a month:", self.environment);
-            for Cost { item, quantity, dollars } in &self.monthly_costs {
-                let _ = writeln!(text, "  {:>6}  {quantity:.0} × {item}", format!("${dollars}"));
+            // The total includes the small items, which only JSON lists.
+            let (large, small): (Vec<&Cost>, Vec<&Cost>) =
+                self.monthly_costs.iter().partition(|cost| cost.dollars >= total / 50.0);
+            let lines = large.iter().map(|Cost { item, quantity, dollars }| (*dollars, format!("{quantity:.0} × {item}")));
+            let rest = (small.iter().map(|cost| cost.dollars).sum(), "everything else".to_owned());
+            for (dollars, item) in lines.chain((!small.is_empty()).then_some(rest)) {
+                let _ = writeln!(text, "  {:>6}  {item}", format!("${dollars}"));
             }
         }
         for name in &self.unpriced_machine_types {
