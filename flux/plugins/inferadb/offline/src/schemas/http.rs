@@ -84,7 +84,7 @@ impl Client {
             // The server gets the token, so it must not choose an internal one that hands out credentials.
             let servers = [&token_url, &response.url].map(|url| url.parse::<Uri>().ok());
             if !token_url.starts_with("https://") && !matches!(&servers, [Some(one), Some(other)] if is_same_server(one, other)) {
-                return Err(failed(&url, "the server asks for a token from another server without HTTPS"));
+                return Err(failed(url, "the server asks for a token from another server without HTTPS"));
             }
             let token_url = self.mirrored(&token_url);
             let answer = body(&token_url, self.send(&token_url, "application/json", None)?)?;
