@@ -213,6 +213,9 @@ impl Cluster {
             .find(|process| fs::read(process.path().join("cmdline")).is_ok_and(|line| line.starts_with(command.as_bytes())));
         let id = etcd.unwrap().file_name().into_string().unwrap();
         self.workspace.shell(&format!("kill -STOP {id}"));
+        // The API server repeats the last result of this check for a second.
+        let has_noticed = || self.runtime.block_on(self.api.read("/readyz")).is_err();
+        wait_until("the API server misses etcd", || has_noticed().then_some(()).ok_or("it is ready".to_owned()));
         let result = test();
         self.workspace.shell(&format!("kill -CONT {id}"));
         result
