@@ -28,7 +28,13 @@ current-context: other
 /// Runs a program in the user's home. Returns its standard output, or its standard error if it fails.
 async fn run(home: &Path, program: &Path, arguments: &str, env: &[(String, String)]) -> Result<String, String> {
     let mut command = tokio::process::Command::new(program);
-    command.args(arguments.split(' ')).current_dir(home).env_clear().env("HOME", home).envs(env.to_vec()).stdin(Stdio::null());
+    command
+        .args(arguments.split(' '))
+        .current_dir(home)
+        .env_clear()
+        .env("HOME", home)
+        .envs(env.iter().cloned())
+        .stdin(Stdio::null());
     let output = command.output().await.unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }

@@ -101,7 +101,10 @@ async fn follow_the_guide(kind: Kind) {
         assert!(transcript.contains(expected), "{expected}");
     }
     let mut waits = transcript.split("resources. Waiting for ").skip(1);
-    assert!(waits.any(|wait| !wait.starts_with("aws_") && !wait.starts_with("inferadb_")), "the provider's progress is not shown");
+    assert!(
+        waits.any(|wait| !wait.starts_with("aws_") && !wait.starts_with("inferadb_")),
+        "the provider's progress is not shown"
+    );
     let images = cluster.kubectl("get deployments -n inferadb -o jsonpath={..image}").await;
     assert!(images.contains(&format!("{}/example/engine:{TAG}", fork.host)), "{images}");
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
