@@ -70,7 +70,11 @@ async fn credentials_account_and_quota() {
     AWS does not recognize these credentials: they were deleted or deactivated, belong to another partition, or the account has not enabled this region. Use other credentials, or enable the region. [2]
     ");
     let denial = fork.sandbox.deny("ec2", "DescribeVpcs");
-    assert_snapshot!(refusal(&fork, TRIAL).await, @"");
+    assert_snapshot!(refusal(&fork, TRIAL).await, @r"
+    `terraform-provider-inferadb account` failed: Cannot read the account
+    `ec2:DescribeVpcs` for the networks was denied: UnauthorizedOperation: You are not authorized to perform this operation. User: arn:aws:iam::123456789012:user/sandbox is not authorized to perform: ec2:DescribeVpcs because no identity-based policy allows the ec2:DescribeVpcs action
+    Allow the denied action for these credentials, or use other credentials. [2]
+    ");
     fork.sandbox.ledger().withdraw(denial);
     fork.sandbox.set_instance_quota(Some(2));
     assert_snapshot!(refusal(&fork, TRIAL).await, @r#"trial-nyc1 needs 6 vCPUs, but the account uses 0 of 4 in us-east-1. Increase the quota "Running On-Demand Standard (A, C, D, H, I, M, R, T, Z) instances" to at least 6: https://us-east-1.console.aws.amazon.com/servicequotas/home/services/ec2/quotas [2]"#);

@@ -126,7 +126,8 @@ impl Environment {
         let regions: f64 = self.regions().iter().map(|_| 1.0).sum();
         let mut items = Vec::new();
         let mut add = |name: &str, price: f64, is_hourly: bool, per_region: f64| {
-            items.push(CostItem { name: name.to_owned(), price, is_hourly, quantity: per_region * regions });
+            // The sum of no numbers is -0.
+            items.push(CostItem { name: name.to_owned(), price, is_hourly, quantity: (per_region * regions).abs() });
         };
         for (name, facts) in prices.0["instance_types"].as_object().into_iter().flatten() {
             let has_type = |pool: &&Pool| prices.instance_type(&pool.machine_type).is_some_and(|(actual, _)| actual == name);
