@@ -78,7 +78,7 @@ impl Caches {
                 self.target_groups.invalidate();
             }
             Api::Iam => self.instance_profiles.invalidate(),
-            Api::Ebs | Api::Route53 | Api::S3 | Api::ServiceQuotas | Api::Sts => {}
+            Api::Ebs | Api::Route53 | Api::S3 | Api::SecretsManager | Api::ServiceQuotas | Api::Sts => {}
         }
     }
 }

@@ -1,3 +1,10 @@
 //! The commands, one module each, with their arguments and help.
 
+pub(crate) mod bootstrap;
+pub(crate) mod destroy;
+pub(crate) mod init;
+pub(crate) mod kubeconfig;
+pub(crate) mod secrets;
 pub(crate) mod smoke;
+pub(crate) mod status;
+pub(crate) mod support_bundle;

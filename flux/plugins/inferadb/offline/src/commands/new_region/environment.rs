@@ -16,7 +16,6 @@ use crate::tree::path_on_disk;
 
 pub(super) struct Environment {
     pub(super) name: String,
-    folder: String,
     /// `regions.tf`
     regions_file: HclFile,
     /// `terraform.tfvars`
@@ -51,11 +50,7 @@ impl Environment {
         check_not_overridden(root, &folder)?;
         let regions_file = HclFile::read(root, &format!("{folder}/regions.tf"))?;
         let values_file = HclFile::read(root, &format!("{folder}/terraform.tfvars"))?;
-        Ok(Environment { name: name.to_owned(), folder, regions_file, values_file, modules })
-    }
-
-    pub(super) fn folder(&self) -> &str {
-        &self.folder
+        Ok(Environment { name: name.to_owned(), regions_file, values_file, modules })
     }
 
     /// Returns the provider of the environment's regions, whose modules are in `regions/REGION/PROVIDER`.
@@ -92,9 +87,9 @@ impl Environment {
         Ok(if self.regions()?.is_empty() { "PRIMARY" } else { "SECONDARY" })
     }
 
-    /// Returns the AWS parameter with Tailscale's auth key, if the environment uses Tailscale.
-    pub(super) fn auth_key_parameter(&self) -> Option<&str> {
-        string_entry(self.values_file.object("tailscale")?, "auth_key_parameter")
+    /// Returns whether the regions can have Tailscale's subnet routers.
+    pub(super) fn has_tailscale(&self) -> bool {
+        self.values_file.object("tailscale").is_some()
     }
 
     fn regions(&self) -> Result<Vec<RegionEntry<'_>>> {
