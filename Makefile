@@ -40,7 +40,7 @@ test: ## Also test every feature through Terraform, and check terraform/ and flu
 test-all: ## Also test every kill point, OpenTofu throughout, and flux/ with real controllers
 	@$(XTASK) test --all $(TEST)
 
-flux-full flux-live flux-network flux-policies:
+flux-full flux-live flux-network flux-operations flux-policies:
 	@$(XTASK) test --suite $@
 
 fmt: ## Format all sources, and wrap prose and comments
@@ -70,8 +70,9 @@ drill-programs:
 	cp .build/bin/helm target/debug/terraform-provider-inferadb target/debug/flux-inferadb .build/drill
 
 dr-drill: ## Replicate staging to a temporary region on AWS, and compare the data (STEP=clean-up after a kill)
-	@$(XTASK) tools helm
-	@exports=$$(scripts/mirror.sh) && eval "$$exports" && $(TOOLS) exec scripts/dr-drill.sh $(STEP)
+	@$(MAKE) --no-print-directory drill-programs
+	@exports=$$(INFERADB_PROVIDER=.build/drill/terraform-provider-inferadb scripts/mirror.sh) && eval "$$exports" && \
+		PATH="$(CURDIR)/.build/drill:$$PATH" exec scripts/dr-drill.sh $(STEP)
 
 bench: ## Measure the speed of the provider and the Flux plugin; the first build takes half an hour
 	@$(XTASK) tools --optimized kustomize kubectl flate terraform-provider-time machinery

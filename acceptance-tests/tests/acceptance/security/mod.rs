@@ -5,5 +5,6 @@ mod credentials;
 mod oidc_issuer;
 mod other_environments;
 mod permissions;
+mod renewed_credentials;
 mod secrets;
 mod short_lived_credentials;

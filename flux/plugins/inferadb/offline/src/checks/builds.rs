@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use super::{Checker, Subject, Violation, subjects};
 use crate::error::Error;
-use crate::fleet::{Applier, Cluster};
+use crate::fleet::{Applier, Cluster, source_of};
 use crate::object::{FLUX_OPERATOR_GROUP, Object, ObjectId};
+use crate::tree::{is_within, join_secure};
 
 pub(super) fn find_failures<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     checker.context.clusters.iter().for_each(|cluster| record_unbuilt(checker, cluster));
@@ -25,6 +26,7 @@ fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
             Ok(built) => built.gaps.iter().for_each(|gap| record(&applier.object, format!("it is not fully rendered: {gap}"))),
         }
     }
+    record_submodules(checker, cluster);
     let is_applied = |file: &String| cluster.kustomizations.iter().any(|applier| applier.files.contains(file));
     for root in cluster.kustomizations.iter().filter(|applier| applier.parent.is_none() && !applier.files.is_empty()) {
         if !is_applied(&cluster.location.file) {
@@ -47,6 +49,21 @@ fn record_unbuilt(checker: &Checker<'_>, cluster: &Cluster) {
             "its chart is not rendered. Use `--releases auto`."
         };
         record(object, reason.to_owned());
+    }
+}
+
+/// Records the Kustomizations whose folder has a submodule that Flux checks out.
+fn record_submodules(checker: &Checker<'_>, cluster: &Cluster) {
+    let Ok(modules) = checker.context.tree.text(".gitmodules") else { return };
+    let settings = modules.lines().filter_map(|line| line.split_once('='));
+    let paths: Vec<&str> = settings.filter(|(key, _)| key.trim() == "path").map(|(_, path)| path.trim()).collect();
+    for applier in &cluster.kustomizations {
+        let source = source_of(&applier.object);
+        let recurses = cluster.sources.spec(&source).is_some_and(|spec| spec["recurseSubmodules"] == true);
+        let folder = join_secure(applier.spec()["path"].as_str().unwrap_or_default());
+        for path in paths.iter().filter(|path| recurses && cluster.sources.has_own_url(&source) && is_within(path, &folder)) {
+            checker.not_checked("build", cluster, &applier.object, format!("the files of the submodule `{path}` are not read"));
+        }
     }
 }
 

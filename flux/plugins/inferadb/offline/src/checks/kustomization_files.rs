@@ -21,10 +21,29 @@ pub(super) fn find_mistakes<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
                 violations.push(if cluster.is_empty() { violation } else { violation.strict() });
             }
             let violation = |(location, message)| Violation::of_applier(cluster, applier, location, message);
-            violations.extend(unknown.into_iter().map(violation));
+            violations.extend(unknown.into_iter().chain(find_dropped(checker, applier)).map(violation));
         }
     }
     violations
+}
+
+/// Finds Flux Kustomizations with the API version of kustomize, which Flux leaves out without an error.
+fn find_dropped(checker: &Checker<'_>, applier: &Applier) -> Vec<(Location, String)> {
+    const GROUP: &str = "kustomize.config.k8s.io/";
+    let is_dropped = |node: &yaml::Node| {
+        node.at(&["apiVersion"]).and_then(yaml::Node::text).is_some_and(|version| version.starts_with(GROUP))
+            && node.at(&["spec", "sourceRef"]).is_some()
+    };
+    let mut dropped = Vec::new();
+    for file in &applier.files {
+        let text = checker.context.tree.text(file).ok().filter(|text| text.contains(GROUP) && text.contains("sourceRef"));
+        for node in text.and_then(|text| yaml::parse(&text).ok()).into_iter().flatten().filter(is_dropped) {
+            let message =
+                "Flux does not apply a Kustomization with kustomize's `apiVersion`. Use `kustomize.toolkit.fluxcd.io/v1`.";
+            dropped.push((Location { file: file.clone(), line: node.line }, message.to_owned()));
+        }
+    }
+    dropped
 }
 
 fn find_unknown_fields(checker: &Checker<'_>, applier: &Applier) -> Vec<(Location, String)> {

@@ -11,6 +11,7 @@ mod chart_paths;
 mod charts;
 mod dependencies;
 mod findings;
+mod generated_files;
 mod inclusion;
 mod kustomization_files;
 mod network_policies;

@@ -4,8 +4,8 @@
 
 use super::references::ReferenceType;
 use super::{
-    Checker, Violation, active_regions, api_versions, builds, chart_paths, charts, dependencies, inclusion, kustomization_files,
-    network_policies, ownership, references, schemas, variables, versions, waivers,
+    Checker, Violation, active_regions, api_versions, builds, chart_paths, charts, dependencies, generated_files, inclusion,
+    kustomization_files, network_policies, ownership, references, schemas, variables, versions, waivers,
 };
 
 /// A rule that objects must follow.
@@ -200,6 +200,12 @@ pub(crate) static RULES: &[Rule] = &[
         requirement: "Schemas are valid. With `--strict`, every kind has one. With `--require-schemas`, every CEL rule can be evaluated too",
         is_strict: false,
         check: schemas::find_missing_schemas,
+    },
+    Rule {
+        id: "generated",
+        requirement: "Files that `flux inferadb init` generates match `environments/ENVIRONMENT.yaml`",
+        is_strict: false,
+        check: generated_files::find_stale,
     },
     // Last, as it checks the waivers that other rules used.
     Rule {

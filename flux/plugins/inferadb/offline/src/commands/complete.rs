@@ -45,6 +45,9 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
         return (with_prefix(commands.chain([help]), last), NO_FILES);
     };
     let Some(command) = program.find_subcommand(name) else { return (Vec::new(), NO_FILES) };
+    if command.has_subcommands() {
+        return complete_word(command, &words[1..]);
+    }
     if before.iter().any(|word| word == "--") {
         return (Vec::new(), NO_FILES);
     }
@@ -67,11 +70,16 @@ fn complete_word(program: &Command, words: &[String]) -> (Candidates, u8) {
         let options = options.filter_map(|option| Some((format!("--{}", option.get_long()?), describe(option.get_help()))));
         return (with_prefix(options, last), NO_FILES);
     }
+    let takes = |value: &str| {
+        let names = command.get_positionals().next().and_then(Arg::get_value_names);
+        names.is_some_and(|names| names.iter().any(|name| name == value))
+    };
     match name.as_str() {
         "diff" => (with_prefix(revisions(before), last), NO_FILES),
         // The name is new.
         "new-region" => (Vec::new(), NO_FILES),
-        _ if command.get_positionals().next().is_some() => {
+        _ if takes("ENV") => (with_prefix(environments(before), last), NO_FILES),
+        _ if takes("CLUSTER") => {
             let clusters = clusters(before).into_iter().filter(|(name, _)| !before.contains(name));
             (with_prefix(clusters, last), NO_FILES)
         }

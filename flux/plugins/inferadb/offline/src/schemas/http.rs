@@ -6,9 +6,12 @@ use std::time::Duration;
 use regex::Regex;
 use serde_json::Value;
 use ureq::config::RedirectAuthHeaders;
+use ureq::http::Uri;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::unversioned::transport::DefaultConnector;
 use ureq::{Agent, ResponseExt as _, Timeout};
 
+use super::resolver::{RemoteOnly, is_same_server};
 use crate::error::{Error, Result};
 
 /// The largest Helm repositories have an index of about 30 MiB.
@@ -25,13 +28,13 @@ pub(crate) struct Client {
     mirrors: Vec<(String, String)>,
 }
 
-struct Response {
+pub(crate) struct Response {
     /// After redirects.
     url: String,
-    status: u16,
+    pub(crate) status: u16,
     /// The header `WWW-Authenticate`.
     challenge: String,
-    body: Vec<u8>,
+    pub(crate) body: Vec<u8>,
 }
 
 impl Client {
@@ -58,7 +61,8 @@ impl Client {
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_per_read(Some(RESPONSE_TIMEOUT))
             .timeout_global(Some(TOTAL_TIMEOUT));
-        Ok(Client { agent: config.build().new_agent(), mirrors })
+        let resolver = RemoteOnly { mirrors: mirrors.iter().filter_map(|(_, to)| to.parse().ok()).collect() };
+        Ok(Client { agent: Agent::with_parts(config.build(), DefaultConnector::new(), resolver), mirrors })
     }
 
     pub(crate) fn get(&self, url: &str) -> Result<Vec<u8>> {
@@ -68,18 +72,28 @@ impl Client {
     /// Downloads one of the media types in `accept`. If a registry asks for a token, requests an anonymous one.
     pub(super) fn get_as(&self, url: &str, accept: &str) -> Result<Vec<u8>> {
         let url = self.mirrored(url);
-        let mut response = self.send(&url, accept, None)?;
+        body(&url, self.send_anonymously(&url, accept)?)
+    }
+
+    /// Returns the response with any status, after it has requested an anonymous token if necessary.
+    pub(crate) fn send_anonymously(&self, url: &str, accept: &str) -> Result<Response> {
+        let mut response = self.send(url, accept, None)?;
         if response.status == 401
             && let Some(token_url) = token_url(&response.challenge)
         {
+            // The server gets the token, so it must not choose an internal one that hands out credentials.
+            let servers = [&token_url, &response.url].map(|url| url.parse::<Uri>().ok());
+            if !token_url.starts_with("https://") && !matches!(&servers, [Some(one), Some(other)] if is_same_server(one, other)) {
+                return Err(failed(url, "the server asks for a token from another server without HTTPS"));
+            }
             let token_url = self.mirrored(&token_url);
             let answer = body(&token_url, self.send(&token_url, "application/json", None)?)?;
             let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
             let token = answer["token"].as_str().or(answer["access_token"].as_str());
             let token = token.ok_or_else(|| failed(&token_url, "the answer contains no token"))?;
-            response = self.send(&response.url, accept, Some(token))?;
+            response = self.send(&response.url, accept, Some(&format!("Bearer {token}")))?;
         }
-        body(&url, response)
+        Ok(response)
     }
 
     fn mirrored(&self, url: &str) -> String {
@@ -87,17 +101,18 @@ impl Client {
         mirrors.find_map(|(from, to)| Some(format!("{to}{}", url.strip_prefix(from)?))).unwrap_or_else(|| url.to_owned())
     }
 
-    fn send(&self, url: &str, accept: &str, token: Option<&str>) -> Result<Response> {
-        let mut result = self.send_once(url, accept, token);
+    pub(crate) fn send(&self, url: &str, accept: &str, authorization: Option<&str>) -> Result<Response> {
+        let mut result = self.send_once(url, accept, authorization);
         for pause in RETRIES {
             match &result {
                 Ok(Response { status: 429 | 500.., .. }) | Err(ureq::Error::Io(_)) => std::thread::sleep(pause),
                 _ => break,
             }
-            result = self.send_once(url, accept, token);
+            result = self.send_once(url, accept, authorization);
         }
         result.map_err(|error| match error {
             ureq::Error::RequireHttpsOnly(_) => failed(url, "the server redirects from HTTPS to HTTP"),
+            ureq::Error::Other(why) => failed(url, &why.to_string()),
             // rustls reports certificates that it rejects in this way.
             ureq::Error::Io(error) if error.kind() == std::io::ErrorKind::InvalidData => {
                 failed(url, &format!("{error}. To trust another certificate authority, set SSL_CERT_FILE."))
@@ -113,10 +128,10 @@ impl Client {
         })
     }
 
-    fn send_once(&self, url: &str, accept: &str, token: Option<&str>) -> std::result::Result<Response, ureq::Error> {
+    fn send_once(&self, url: &str, accept: &str, authorization: Option<&str>) -> std::result::Result<Response, ureq::Error> {
         let mut request = self.agent.get(url).header("accept", accept);
-        if let Some(token) = token {
-            request = request.header("authorization", format!("Bearer {token}"));
+        if let Some(authorization) = authorization {
+            request = request.header("authorization", authorization);
         }
         let mut response = request.config().https_only(url.starts_with("https://")).build().call()?;
         let challenge = response.headers().get("www-authenticate").and_then(|value| value.to_str().ok());

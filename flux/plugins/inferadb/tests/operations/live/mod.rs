@@ -1,0 +1,3 @@
+//! Tests against a real API server.
+
+mod with_schemas;
