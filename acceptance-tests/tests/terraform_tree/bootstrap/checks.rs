@@ -37,7 +37,7 @@ async fn files_and_tools() {
     assert_snapshot!(refusal(&fork, &format!("TF_BIN=none {TRIAL}")).await, @"cannot find Terraform or OpenTofu. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
     fork.install("old-terraform", "echo Terraform v1.9.8");
     assert_snapshot!(refusal(&fork, &format!("TF_BIN=old-terraform {TRIAL}")).await, @"Terraform 1.9.8 is too old. Install Terraform 1.11 or OpenTofu 1.12 or later, or set `TF_BIN` to its path. [2]");
-    assert_snapshot!(refusal(&fork, &format!("SOPS_AGE_KEY_FILE=none {TRIAL}")).await, @"cannot read `none`: No such file or directory (os error 2). Correct or unset `SOPS_AGE_KEY_FILE`. [2]");
+    assert_snapshot!(refusal(&fork, &format!("{TRIAL} --age-key-file none")).await, @"cannot read `none`: No such file or directory (os error 2). Correct `--age-key-file`. [2]");
     let lock = std::fs::File::create(fork.path(".inferadb/trial/lock")).unwrap();
     lock.lock().unwrap();
     assert_snapshot!(refusal(&fork, TRIAL).await, @"another command is working on trial. Wait until it has ended. [2]");

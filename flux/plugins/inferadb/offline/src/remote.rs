@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use serde_json::Value as Json;
 
 use crate::error::Error;
 use crate::schemas::{Client, api_url};
@@ -39,15 +40,36 @@ fn is_granted(url: &str, status: u16) -> Result<bool, RemoteError> {
     }
 }
 
-/// Returns whether anybody can pull an image. As with Docker, only a registry on loopback has no TLS.
-pub fn is_public_image(name: &str, tag: &str) -> Result<bool, RemoteError> {
+/// An image that anybody can pull.
+#[derive(Debug)]
+pub struct PublicImage {
+    /// Its processors, such as `amd64`. Empty if the registry does not say.
+    pub architectures: Vec<String>,
+}
+
+/// Returns `None` unless anybody can pull the image. As with Docker, only a registry on loopback has no TLS.
+pub fn public_image(name: &str, tag: &str) -> Result<Option<PublicImage>, RemoteError> {
     let scheme = if name.starts_with("127.0.0.1:") { "http" } else { "https" };
-    let url = format!("{}/manifests/{tag}", api_url(&format!("{scheme}://{name}")).unwrap_or_default());
-    match Client::new(&[])?.send_anonymously(&url, IMAGE_TYPES) {
+    let repository = api_url(&format!("{scheme}://{name}")).unwrap_or_default();
+    let (client, url) = (Client::for_server(&repository), format!("{repository}/manifests/{tag}"));
+    let response = match client.send_anonymously(&url, IMAGE_TYPES) {
         // Registries refuse a token for a private repository.
-        Err(Error::Download { why, .. }) if why.starts_with("HTTP 40") => Ok(false),
-        response => is_granted(&url, response?.status),
+        Err(Error::Download { why, .. }) if why.starts_with("HTTP 40") => return Ok(None),
+        response => response?,
+    };
+    if !is_granted(&url, response.status)? {
+        return Ok(None);
     }
+    let parse = |body: &[u8]| serde_json::from_slice::<Json>(body).unwrap_or_default();
+    let manifest = parse(&response.body);
+    // An index lists its platforms. A single image has its own in its configuration.
+    let config =
+        manifest["config"]["digest"].as_str().and_then(|digest| client.get(&format!("{repository}/blobs/{digest}")).ok());
+    let config = config.map(|body| parse(&body));
+    let platforms = manifest["manifests"].as_array().into_iter().flatten().map(|image| &image["platform"]).chain(&config);
+    // Attestations have the architecture `unknown`.
+    let architectures = platforms.filter_map(|platform| platform["architecture"].as_str()).filter(|name| *name != "unknown");
+    Ok(Some(PublicImage { architectures: architectures.map(str::to_owned).collect() }))
 }
 
 /// What credentials can do in a Git repository.
@@ -61,7 +83,9 @@ pub struct GitAccess {
 
 /// Returns `None` if the credentials cannot read the repository: <https://git-scm.com/docs/http-protocol#_smart_clients>
 pub fn git_access(url: &str, reference: &str, username: &str, password: &str) -> Result<Option<GitAccess>, RemoteError> {
-    let (client, authorization) = (Client::new(&[])?, format!("Basic {}", STANDARD.encode(format!("{username}:{password}"))));
+    let url = url.trim_end_matches('/');
+    let (client, authorization) =
+        (Client::for_server(url), format!("Basic {}", STANDARD.encode(format!("{username}:{password}"))));
     let advertisement = |service: &str| {
         let response = client.send(&format!("{url}/info/refs?service={service}"), "*/*", Some(&authorization))?;
         let text = String::from_utf8_lossy(&response.body).into_owned();
@@ -81,4 +105,53 @@ pub fn git_access(url: &str, reference: &str, username: &str, password: &str) ->
 /// Returns the IPv4 address from which AWS sees this machine's requests.
 pub fn public_address() -> Option<std::net::Ipv4Addr> {
     String::from_utf8(Client::new(&[]).ok()?.get("https://checkip.amazonaws.com").ok()?).ok()?.trim().parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead as _, BufReader, Write as _};
+    use std::net::TcpListener;
+
+    use super::*;
+
+    /// Answers each of these paths with its status line, headers and body, and returns the address.
+    fn serve(answers: Vec<(&'static str, String)>) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let head: Vec<String> =
+                    BufReader::new(&stream).lines().map_while(Result::ok).take_while(|it| !it.is_empty()).collect();
+                let answer = answers.iter().find(|(path, _)| head[0].split(' ').nth(1) == Some(path));
+                let _ = write!(stream, "HTTP/1.0 {}", answer.map_or("404 Not Found\r\n\r\n", |(_, answer)| answer));
+            }
+        });
+        address
+    }
+
+    fn ok(body: &str) -> String {
+        format!("200 OK\r\n\r\n{body}")
+    }
+
+    #[test]
+    fn reads_the_architectures_of_indexes_and_single_images() {
+        let index = r#"{"manifests": [{"platform": {"architecture": "amd64"}}, {"platform": {"architecture": "unknown"}}]}"#;
+        let registry = serve(vec![
+            ("/v2/a/manifests/index", ok(index)),
+            ("/v2/a/manifests/single", ok(r#"{"config": {"digest": "sha256:1"}}"#)),
+            ("/v2/a/blobs/sha256:1", ok(r#"{"architecture": "arm64"}"#)),
+        ]);
+        let read = |tag| public_image(&format!("{registry}/a"), tag).unwrap().map(|image| image.architectures.join(" "));
+        assert_eq!(["index", "single", "missing"].map(read), [Some("amd64".to_owned()), Some("arm64".to_owned()), None]);
+    }
+
+    #[test]
+    fn only_the_server_that_the_user_names_may_be_local() {
+        let (commit, path) = ("a".repeat(40), "/a.git/info/refs?service=git-upload-pack");
+        let server = serve(vec![(path, ok(&format!("001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n")))]);
+        let access = |server: &str| git_access(&format!("http://{server}/a.git/"), "refs/heads/main", "git", "token");
+        assert_eq!(access(&server).unwrap().unwrap().commit, Some(commit));
+        let redirects = serve(vec![(path, format!("302 Found\r\nlocation: http://{server}{path}\r\n\r\n"))]);
+        assert!(access(&redirects).unwrap_err().to_string().contains("is a local address"));
+    }
 }

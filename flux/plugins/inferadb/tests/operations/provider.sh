@@ -4,11 +4,14 @@ set -eu
 cd "$(dirname "$0")"
 echo "$*" >>calls
 
+case $1 in --version | account) exec cat "${1#--}" ;; esac
+
 if [ "$1" = secrets ]; then
   file=store/${4##*/}
   case $3 in
   get) cat "$file" 2>/dev/null || true ;;
   put) cat >store.new && mv store.new "$file" ;;
+  create) cat >"$file" && echo true ;;
   list)
     entries=''
     for file in store/*; do

@@ -28,3 +28,12 @@ fn refuses_the_master_key_and_values_that_do_not_fit() {
     }
     assert_eq!(workspace.read("provider/calls"), "");
 }
+
+#[test]
+fn refuses_credentials_of_another_account() {
+    let workspace = Workspace::new();
+    workspace.add_cluster("trial-nyc1", &[("ACCOUNT_ID", "111111111111")]);
+    workspace.write("provider/account", r#"{"id": "222222222222", "has_bucket": false, "quotas": [], "resources": []}"#);
+    workspace.run("secrets rotate engine --env trial --yes").exits(2).says("account 222222222222, but trial is in 111111111111");
+    assert_eq!(workspace.read("provider/calls"), "account aws/us-east-1\n");
+}

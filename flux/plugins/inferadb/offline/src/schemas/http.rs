@@ -47,6 +47,17 @@ impl Client {
         };
         let mut mirrors = mirrors.iter().map(parse).collect::<Result<Vec<_>>>()?;
         mirrors.sort_by_key(|(from, _)| std::cmp::Reverse(from.len()));
+        let servers = mirrors.iter().filter_map(|(_, to)| to.parse().ok()).collect();
+        Ok(Client { agent: Self::agent(servers), mirrors })
+    }
+
+    /// Creates a client for a server that the user has chosen, which may be on this machine. Where it redirects to may not.
+    pub(crate) fn for_server(url: &str) -> Self {
+        Client { agent: Self::agent(url.parse().into_iter().collect()), mirrors: Vec::new() }
+    }
+
+    /// Only the `chosen` servers can have local addresses.
+    fn agent(chosen: Vec<Uri>) -> Agent {
         let roots = rustls_native_certs::load_native_certs().certs;
         let roots: Vec<_> = roots.iter().map(|root| Certificate::from_der(root).to_owned()).collect();
         let tls = TlsConfig::builder()
@@ -61,8 +72,7 @@ impl Client {
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .timeout_per_read(Some(RESPONSE_TIMEOUT))
             .timeout_global(Some(TOTAL_TIMEOUT));
-        let resolver = RemoteOnly { mirrors: mirrors.iter().filter_map(|(_, to)| to.parse().ok()).collect() };
-        Ok(Client { agent: Agent::with_parts(config.build(), DefaultConnector::new(), resolver), mirrors })
+        Agent::with_parts(config.build(), DefaultConnector::new(), RemoteOnly { mirrors: chosen })
     }
 
     pub(crate) fn get(&self, url: &str) -> Result<Vec<u8>> {

@@ -11,11 +11,10 @@ use inferadb_offline::{Status, remote};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use crate::deployment::{Account, Deployment, blocking};
+use crate::deployment::{Account, Deployment, blocking, origin_url};
 use crate::error::{Error, Result};
 use crate::fleet::{Fleet, RepositoryArgs};
 use crate::output::{OutputArgs, Report};
-use crate::process::Program;
 use crate::progress::Step;
 use crate::prompt;
 use crate::provider::Provider;
@@ -132,7 +131,7 @@ pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
 
 impl InitArgs {
     fn values(&self) -> impl Iterator<Item = (&'static str, Json)> {
-        let list = |items: &Vec<String>| if items.is_empty() { Json::Null } else { json!(items) };
+        let list = |items: &Vec<String>| if items.is_empty() { Json::Null } else { cidr_blocks(&items.join(",")) };
         let values = [
             ("account", json!(self.account)),
             ("git_url", json!(self.git_url)),
@@ -153,15 +152,15 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
     let option = format!("--{}", key.replace('_', "-"));
     let default = match key {
         "account" => account_of_credentials(root, environment.name()).await,
-        "git_url" => origin(root).await,
+        "git_url" => origin_url(root).await,
         "allowed_client_cidrs" if has_terminal => {
             blocking(|| Ok(remote::public_address())).await?.map(|address| format!("{address}/32"))
         }
         _ => None,
     };
     let value = |text: &str| match setting.format {
-        Format::Cidrs => json!(text.split([',', ' ']).filter(|block| !block.is_empty()).collect::<Vec<_>>()),
-        _ => json!(text),
+        Format::Cidrs => cidr_blocks(text),
+        _ => json!(text.trim_matches('"')),
     };
     if !has_terminal {
         let missing = || Error::new(format!("`{key}` is not set")).next(format!("{}. Pass `{option}`.", setting.description));
@@ -181,31 +180,14 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
     Err(Error::new(format!("`{key}` is not set")).next("Nothing was written."))
 }
 
+/// Also accepts a list in YAML, because errors show one as their example.
+fn cidr_blocks(text: &str) -> Json {
+    text.split([',', ' ', '[', ']', '"']).filter(|block| !block.is_empty()).collect()
+}
+
 async fn account_of_credentials(root: &Path, environment: &str) -> Option<String> {
     let fleet = Fleet::read(root.to_owned()).ok()?;
     Account::id_of_credentials(&Provider::locate().ok()?, fleet.environment(environment).ok()?.first()?).await.ok()
-}
-
-async fn origin(root: &Path) -> Option<String> {
-    let url = Program::new("git").args(["config", "--get", "remote.origin.url"]).current_dir(root).output().await.ok()?;
-    https_url(url.expose().trim())
-}
-
-/// Converts the URL of a remote to one for Flux, without credentials.
-fn https_url(remote: &str) -> Option<String> {
-    let host = |authority: &'_ str| authority.rsplit('@').next().map(str::to_owned);
-    match remote.split_once("://") {
-        Some((scheme @ ("https" | "http"), rest)) => {
-            let (authority, path) = rest.split_once('/')?;
-            Some(format!("{scheme}://{}/{path}", host(authority)?))
-        }
-        Some(("ssh", rest)) => {
-            let (authority, path) = rest.split_once('/')?;
-            Some(format!("https://{}/{path}", host(authority)?.split(':').next()?))
-        }
-        Some(_) => None,
-        None => remote.split_once(':').and_then(|(authority, path)| Some(format!("https://{}/{path}", host(authority)?))),
-    }
 }
 
 async fn ask_for_tags(environment: &Environment, values: &Values) -> Result<Vec<(&'static str, String)>> {
@@ -245,21 +227,4 @@ async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
         }
     }
     Ok(written)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn converts_remotes_and_drops_their_credentials() {
-        for remote in [
-            "git@github.com:example/deploy.git",
-            "ssh://git@github.com:22/example/deploy.git",
-            "https://me:p@ss@github.com/example/deploy.git",
-        ] {
-            assert_eq!(https_url(remote).as_deref(), Some("https://github.com/example/deploy.git"), "{remote}");
-        }
-        assert_eq!(https_url("../deploy"), None);
-    }
 }

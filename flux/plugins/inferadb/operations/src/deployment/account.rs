@@ -50,9 +50,21 @@ impl Account {
         Ok(Self::read(command(provider, cluster)).await?.id)
     }
 
+    /// Fails unless the credentials work and belong to the `expected` account. Names of clusters and secrets are the same in all.
+    pub(crate) async fn check_credentials(provider: &Provider, cluster: &Cluster, expected: Option<&str>) -> Result<()> {
+        let (actual, name) = (Self::id_of_credentials(provider, cluster).await?, &cluster.environment);
+        let Some(expected) = expected.filter(|expected| *expected != actual) else { return Ok(()) };
+        Err(Error::new(format!("your credentials are for the AWS account {actual}, but {name} is in {expected}"))
+            .next(format!("Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/{name}.yaml`.")))
+    }
+
     async fn read(command: Program) -> Result<Self> {
         serde_json::from_str(command.output().await?.expose())
             .map_err(|error| Error::new(format!("the provider printed an invalid description of the account: {error}")))
+    }
+
+    pub(crate) fn has_cluster(&self, cluster: &Cluster) -> bool {
+        self.resources.iter().any(|resource| resource.kind == "cluster" && resource.name == cluster.name)
     }
 
     pub(crate) fn adoption(&self) -> Adoption<'_> {
@@ -68,18 +80,7 @@ fn command(provider: &Provider, cluster: &Cluster) -> Program {
 impl Deployment {
     /// Fails unless the credentials work and belong to the environment's account.
     pub(crate) async fn check_credentials(&self, cluster: &Cluster) -> Result<()> {
-        let actual = Account::id_of_credentials(&self.provider, cluster).await?;
-        match self.values.text("account") {
-            Some(expected) if expected != actual => Err(Error::new(format!(
-                "your credentials are for the AWS account {actual}, but {} is in {expected}",
-                self.name()
-            ))
-            .next(format!(
-                "Select other credentials with `AWS_PROFILE`, or correct `account` in `{}`.",
-                self.environment.file()
-            ))),
-            _ => Ok(()),
-        }
+        Account::check_credentials(&self.provider, cluster, self.values.text("account")).await
     }
 
     /// Reads the account in the cloud region of a cluster.

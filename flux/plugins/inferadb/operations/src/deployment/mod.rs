@@ -2,6 +2,7 @@
 
 mod account;
 pub(crate) mod dev_registry;
+mod origin;
 mod workspace;
 
 use std::path::PathBuf;
@@ -14,6 +15,7 @@ use crate::fleet::{Cluster, Fleet};
 use crate::provider::Provider;
 use crate::terraform::{Terraform, Tool};
 pub(crate) use account::{Account, Zone};
+pub(crate) use origin::origin_url;
 use workspace::Workspace;
 
 /// An environment that no other command of this checkout works on.

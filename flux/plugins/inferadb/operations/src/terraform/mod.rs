@@ -110,6 +110,9 @@ impl Terraform {
             return self.journal.close().await;
         }
         let cause = if errors.is_empty() { "it was stopped".to_owned() } else { errors.join("\n\n") };
+        if let Some(locked) = self.explain_lock(&cause) {
+            return Err(locked);
+        }
         Err(Error::new(format!("{} failed: {cause}\n", self.tool.name))
             .next(format!("Run the command again to resume. The log is in `{}`.", self.journal.path().display())))
     }

@@ -34,15 +34,19 @@ pub(crate) struct Change {
 struct Details {
     actions: Vec<String>,
     #[serde(default)]
+    before: Json,
+    #[serde(default)]
     after: Json,
 }
 
 impl Change {
     /// Returns `create`, `update`, `delete`, `replace`, or `resume` for what an interrupted apply has left tainted.
     pub(crate) fn action(&self) -> &str {
+        // The provider only resumes what is unfinished. It deletes a finished cluster that somebody has tainted.
+        let is_finished = self.kind.starts_with("inferadb_") && self.change.before["status"] != "unfinished";
         match self.change.actions.as_slice() {
             [action] => action,
-            _ if self.action_reason.as_deref() == Some("replace_because_tainted") => "resume",
+            _ if self.action_reason.as_deref() == Some("replace_because_tainted") && !is_finished => "resume",
             _ => "replace",
         }
     }
@@ -98,5 +102,28 @@ impl Terraform {
         plan.has_output_changes = shown.output_changes.values().any(|output| output.actions != ["no-op"]);
         plan.changes = shown.resource_changes.into_iter().filter(|change| !matches!(change.action(), "no-op" | "read")).collect();
         Ok(plan)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_tainted_resource_that_was_finished_is_replaced() {
+        for (kind, status, action) in [
+            ("inferadb_cluster", "unfinished", "resume"),
+            ("inferadb_cluster", "ready", "replace"),
+            ("inferadb_fdb_backup", "ready", "replace"),
+            ("aws_iam_role", "", "resume"),
+        ] {
+            let change = json!({
+                "address": "a", "type": kind, "action_reason": "replace_because_tainted",
+                "change": { "actions": ["delete", "create"], "before": { "status": status } },
+            });
+            assert_eq!(serde_json::from_value::<Change>(change).unwrap().action(), action, "{kind} {status}");
+        }
     }
 }

@@ -85,14 +85,23 @@ impl Terraform {
         let Some(id) = field(&output, "ID") else { return Ok(()) };
         let host = Program::new("uname").arg("-n").output().await?;
         if !is_own_lock(&output, host.expose().trim(), &killed) {
-            let owner = field(&output, "Who").unwrap_or("somebody else");
-            return Err(Error::new(format!("the state is locked by {owner}")).next(format!(
-                "Wait for that run. If it was killed, run `terraform force-unlock {id}` in `{}`.",
-                self.folder.display()
-            )));
+            return Err(self.locked(id, &output));
         }
         step.update("releasing the lock of a killed run");
         self.command("force-unlock").args(["-force", id]).output().await.map(drop)
+    }
+
+    /// Returns the error for a command that has failed because another run has the lock.
+    pub(super) fn explain_lock(&self, output: &str) -> Option<Error> {
+        field(output, "ID").filter(|_| output.contains("Error acquiring the state lock")).map(|id| self.locked(id, output))
+    }
+
+    fn locked(&self, id: &str, output: &str) -> Error {
+        Error::new(format!("the state is locked by {}", field(output, "Who").unwrap_or("somebody else"))).next(format!(
+            "Wait for that run. If it was killed, run `{} force-unlock {id}` in `{}`.",
+            self.tool.path.file_name().unwrap_or_default().display(),
+            self.folder.display()
+        ))
     }
 
     async fn untaint(&self, step: &Step) -> Result<()> {
@@ -170,14 +179,17 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
     Ok(plan)
 }
 
-/// Returns when each command started that never exited.
+/// Returns when each command started that never exited, or that could not release its lock, as with expired credentials.
 fn killed_commands(events: &[Event]) -> Vec<i64> {
-    let mut starts = Vec::new();
+    let (mut starts, mut has_kept_lock) = (Vec::new(), false);
     for event in events {
         match event.kind() {
-            "command_start" => starts.extend(event.0["time"].as_i64()),
-            "command_exit" => drop(starts.pop()),
-            _ => {}
+            "command_start" => {
+                starts.extend(event.0["time"].as_i64());
+                has_kept_lock = false;
+            }
+            "command_exit" if !has_kept_lock => drop(starts.pop()),
+            _ => has_kept_lock |= event.error().is_some_and(|error| error.starts_with("Error releasing the state lock")),
         }
     }
     starts
@@ -225,6 +237,8 @@ mod tests {
         assert!(is_own("laptop", &[start(0), start(900), exit()]));
         assert!(!is_own("runner", &[start(0)]), "another machine");
         assert!(!is_own("laptop", &[start(0), exit()]), "the command has released its lock");
+        let kept = Event(json!({"diagnostic": {"severity": "error", "summary": "Error releasing the state lock"}}));
+        assert!(is_own("laptop", &[start(0), kept, exit(), start(900), exit()]), "its credentials had expired");
         assert!(!is_own("laptop", &[start(6)]), "the lock is older");
         assert!(!is_own("laptop", &[start(-900)]), "the lock is that of a later run");
     }

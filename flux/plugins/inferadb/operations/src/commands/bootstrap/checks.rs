@@ -38,7 +38,7 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
     let (mut accounts, mut without_flux) = (Vec::new(), Vec::new());
     for cluster in &run.clusters {
         let account = deployment.account(cluster).await?;
-        let exists = account.resources.iter().any(|resource| resource.kind == "cluster" && resource.name == cluster.name);
+        let exists = account.has_cluster(cluster);
         if !exists && run.includes(Phase::Infrastructure) {
             quotas(cluster, &account)?;
         }
@@ -96,7 +96,7 @@ async fn tools(run: &Run<'_>) -> Result<()> {
             return Err(Error::new(format!("Helm {version} is too old")).next(HELM));
         }
         found = format!("{found} and Helm {version}");
-        flux::age_key().await?;
+        flux::age_key(run).await?;
     }
     Step::done(&found);
     Ok(())
@@ -131,12 +131,19 @@ async fn images(run: &Run<'_>) -> Result<()> {
     let step = Step::start("Checking the images");
     for image in deployment.environment.images(&deployment.values)? {
         let reference = format!("{}:{}", image.name, image.tag);
-        if !blocking(move || Ok(remote::is_public_image(&image.name, &image.tag)?)).await? {
+        let Some(found) = blocking(move || Ok(remote::public_image(&image.name, &image.tag)?)).await? else {
             return Err(Error::new(format!("the image {reference} does not exist or is not public")).next(format!(
                 "Push it as docs/images.md describes, or run `flux inferadb init {} --image-tag {}=TAG`.",
                 deployment.name(),
                 image.service
             )));
+        };
+        // Docker builds for the user's own processor. It is no error, because AWS has machine types with ARM too.
+        if !(deployment.is_on_docker() || found.architectures.is_empty() || found.architectures.iter().any(|it| it == "amd64")) {
+            step.print(&format!(
+                "! {reference} is only built for {}. The default machine types need `docker build --platform linux/amd64`.",
+                found.architectures.join(" and ")
+            ));
         }
     }
     step.finish(format!("Images in {}", deployment.values.text("image_repository").unwrap_or_default()));

@@ -33,11 +33,12 @@ pub(super) async fn instance(cluster: &Cluster) -> Result<Object> {
     read_object(&cluster.folder.join("flux-system/flux-instance.yaml")).await
 }
 
-/// Returns the age key that the user wants to give to the cluster.
-pub(super) async fn age_key() -> Result<Option<Secret>> {
-    let Some(path) = std::env::var_os("SOPS_AGE_KEY_FILE").filter(|path| !path.is_empty()) else { return Ok(None) };
-    let key = tokio::fs::read_to_string(&path).await;
-    Ok(Some(key.map_err(|error| Error::file("read", path.as_ref(), error).next("Correct or unset `SOPS_AGE_KEY_FILE`."))?.into()))
+/// Returns the age key that the user wants to give to the cluster. It is not `SOPS_AGE_KEY_FILE`, which names the user's own
+/// keys.
+pub(super) async fn age_key(run: &Run<'_>) -> Result<Option<Secret>> {
+    let Some(path) = &run.args.age_key_file else { return Ok(None) };
+    let key = tokio::fs::read_to_string(path).await;
+    Ok(Some(key.map_err(|error| Error::file("read", path, error).next("Correct `--age-key-file`."))?.into()))
 }
 
 /// Fails if the Flux of a cluster syncs another folder. Changing that would prune what the cluster runs.
@@ -75,7 +76,7 @@ pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuber
     let replaces = run.args.only.is_some();
     // Flux needs this Secret even if nothing is encrypted. Files may be encrypted for the key that it has.
     let age = get(kinds::SECRET, "sops-age").await?;
-    match (age_key().await?, age) {
+    match (age_key(run).await?, age) {
         (Some(key), age) if replaces || age.as_ref().is_none_or(|age| age.secret_value("age.agekey").is_none()) => {
             apply_secret(kubernetes, "sops-age", &[("age.agekey", key.expose())]).await?;
         }
@@ -142,7 +143,8 @@ async fn install_operator(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuberne
         .arg(kubeconfig.path())
         .args(["--", source.text("/spec/url").unwrap_or_default()]);
     // These would send Helm to another cluster.
-    for variable in ["HELM_KUBECONTEXT", "HELM_KUBEAPISERVER", "HELM_KUBETOKEN", "HELM_KUBEASUSER", "HELM_DRIVER"] {
+    let variables = std::env::vars_os().map(|(name, _)| name);
+    for variable in variables.filter(|name| name == "HELM_DRIVER" || name.to_string_lossy().starts_with("HELM_KUBE")) {
         helm = helm.env(variable, "");
     }
     helm.input(release.0["spec"]["values"].to_string().into()).timeout(TIMEOUT).output().await.map(drop)

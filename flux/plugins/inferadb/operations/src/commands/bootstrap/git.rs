@@ -3,7 +3,7 @@
 use inferadb_offline::remote;
 
 use super::{Phase, Run, flux};
-use crate::deployment::blocking;
+use crate::deployment::{blocking, origin_url};
 use crate::error::{Error, Result};
 use crate::process::Program;
 use crate::progress::Step;
@@ -38,7 +38,12 @@ pub(super) async fn check(run: &Run<'_>, needs_token: bool) -> Result<Git> {
     let commit = if let Some(credentials) = credentials.clone() {
         read_as_flux(url, reference, credentials).await?
     } else {
-        let references = git(run, "ls-remote").args(["origin", reference]).output().await?;
+        // The user has credentials for `origin`, but it can be another repository.
+        let name = |url: &str| url.trim_end_matches('/').trim_end_matches(".git").to_lowercase();
+        let is_origin = origin_url(&run.deployment.fleet.root).await.is_some_and(|origin| name(&origin) == name(url));
+        let references = git(run, "ls-remote").args([if is_origin { "origin" } else { url }, reference]).output().await;
+        let references =
+            references.map_err(|error| error.next(format!("Set `{PASSWORD}` to a token that can only read {url}.")))?;
         references.expose().split_whitespace().next().map(str::to_owned)
     };
     let branch = reference.trim_start_matches("refs/heads/");

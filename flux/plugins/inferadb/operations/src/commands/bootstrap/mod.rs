@@ -13,6 +13,7 @@ mod secrets;
 mod summary;
 
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
@@ -38,8 +39,7 @@ const SMOKE_TIMEOUT: Duration = Duration::from_mins(10);
 /// and asks. If the command is interrupted, run it again: it resumes. It never overwrites a secret.
 ///
 /// It asks for the secrets that it cannot generate, or reads them from variables: `GIT_PASSWORD` for Flux' read-only token,
-/// `GIT_USERNAME`, and `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `SOPS_AGE_KEY_FILE` gives the cluster an age key.
-/// `TF_BIN` selects Terraform or OpenTofu.
+/// `GIT_USERNAME`, and `INFERADB_SECRET_KEY_PROPERTY` for the secret store. `TF_BIN` selects Terraform or OpenTofu.
 ///
 /// Exit codes: 0 for success, 1 if the smoke test fails, 2 if a check or a phase fails or you cancel, 3 if it cannot reach a
 /// server.
@@ -81,6 +81,9 @@ pub struct BootstrapArgs {
     /// DNS server with which to check the delegation [default: the first in /etc/resolv.conf]
     #[arg(long, value_name = "ADDRESS:PORT")]
     resolver: Option<SocketAddr>,
+    /// Age key with which Flux decrypts files. With `--only flux`, it replaces the key that the cluster has
+    #[arg(long, value_name = "FILE")]
+    age_key_file: Option<PathBuf>,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]

@@ -3,6 +3,7 @@
 use super::{Phase, Run};
 use crate::error::{Error, Result};
 use crate::fleet::Cluster;
+use crate::kubernetes::{Kubernetes, kinds};
 use crate::progress::Step;
 use crate::prompt;
 use crate::secret_store::catalog::{self, Entry, SECRETS};
@@ -48,12 +49,40 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
         } else if run.includes(Phase::Secrets)
             && let Some(properties) = collect(run, &store, entry, asked, need).await?
         {
+            if entry.key == "control" {
+                check_no_master_key(run, &store).await?;
+            }
             secrets.new.push((entry.key, properties));
         } else if need == Need::Optional && entry.key != "fdb-dr" {
             secrets.left_out.push(entry.key);
         }
     }
     Ok(Secrets { store: Some(store), ..secrets })
+}
+
+/// Fails if a cluster has a master key that the store has lost. external-secrets would overwrite that last copy with a new one.
+async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
+    const SECRET: &str = "control-master-key";
+    let (deployment, name) = (run.deployment, store.name("control"));
+    for cluster in deployment.clusters()? {
+        if !deployment.account(cluster).await?.has_cluster(cluster) {
+            continue;
+        }
+        let read = async {
+            Kubernetes::connect(&deployment.provider, cluster).await?.get(kinds::SECRET, Some("inferadb"), SECRET).await
+        };
+        let unknown =
+            |error: Error| error.context(format!("`{name}` does not exist, and {} may have its master key", cluster.name));
+        if read.await.map_err(unknown)?.is_some() {
+            return Err(Error::new(format!(
+                "`{name}` does not exist in {}, but {} uses its master key",
+                store.region(),
+                cluster.name
+            ))
+            .next("Nothing was changed. Restore the secret as docs/troubleshooting.md describes: the database needs that key."));
+        }
+    }
+    Ok(())
 }
 
 fn need(run: &Run<'_>, key: &str) -> Result<Need> {

@@ -9,6 +9,7 @@ use inferadb_offline::output::{print_error, print_message};
 use serde::Serialize;
 
 use super::change;
+use crate::deployment::Account;
 use crate::duration;
 use crate::error::{Error, Result};
 use crate::fleet::{Fleet, RepositoryArgs};
@@ -40,7 +41,7 @@ const SMOKE_PAUSE: Duration = Duration::from_secs(15);
   flux inferadb secrets rotate engine --env staging
 
   # Set a value that another service has issued. The file has {\"smtp_password\": \"…\"}
-  flux inferadb secrets rotate control --env production --values smtp.json")]
+  flux inferadb secrets rotate control --env production --values ~/smtp.json")]
 pub(super) struct RotateArgs {
     /// Key of the store, as `secrets list` shows it
     #[arg(value_name = "KEY")]
@@ -94,6 +95,9 @@ pub(super) async fn run(args: &RotateArgs) -> Result<Status> {
     let store = SecretStore::new(&provider, &fleet, environment)?;
 
     let step = Step::start(format!("Reading {environment}"));
+    if let Some((cluster, account)) = clusters.iter().find_map(|cluster| Some((cluster, cluster.setting("ACCOUNT_ID")?))) {
+        Account::check_credentials(&provider, cluster, Some(account)).await?;
+    }
     let (stored, sites) = tokio::join!(store.get(entry.key), Site::read_all(&provider, &clusters));
     let mut sites: Vec<Site<'_>> = sites.into_iter().collect::<Result<_>>()?;
     let stored = stored?.filter(|_| !sites.is_empty()).ok_or_else(|| {

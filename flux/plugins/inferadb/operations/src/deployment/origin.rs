@@ -1,0 +1,45 @@
+//! The checkout's remote `origin`.
+
+use std::path::Path;
+
+use crate::process::Program;
+
+/// Returns its URL as Flux would use it.
+pub(crate) async fn origin_url(root: &Path) -> Option<String> {
+    let url = Program::new("git").args(["config", "--get", "remote.origin.url"]).current_dir(root).output().await.ok()?;
+    https_url(url.expose().trim())
+}
+
+/// Converts the URL of a remote to one for Flux, without credentials.
+fn https_url(remote: &str) -> Option<String> {
+    let host = |authority: &'_ str| authority.rsplit('@').next().map(str::to_owned);
+    match remote.split_once("://") {
+        Some((scheme @ ("https" | "http"), rest)) => {
+            let (authority, path) = rest.split_once('/')?;
+            Some(format!("{scheme}://{}/{path}", host(authority)?))
+        }
+        Some(("ssh", rest)) => {
+            let (authority, path) = rest.split_once('/')?;
+            Some(format!("https://{}/{path}", host(authority)?.split(':').next()?))
+        }
+        Some(_) => None,
+        None => remote.split_once(':').and_then(|(authority, path)| Some(format!("https://{}/{path}", host(authority)?))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn converts_remotes_and_drops_their_credentials() {
+        for remote in [
+            "git@github.com:example/deploy.git",
+            "ssh://git@github.com:22/example/deploy.git",
+            "https://me:p@ss@github.com/example/deploy.git",
+        ] {
+            assert_eq!(https_url(remote).as_deref(), Some("https://github.com/example/deploy.git"), "{remote}");
+        }
+        assert_eq!(https_url("../deploy"), None);
+    }
+}
