@@ -241,7 +241,7 @@ fn assert_roles_have_the_boundary(plan: &Json, environment: &str) {
     for (kind, pointer) in [
         ("aws_iam_role", "/permissions_boundary"),
         ("inferadb_cluster", "/permissions_boundary"),
-        ("inferadb_fdb_backup", "/replica/0/permissions_boundary"),
+        ("inferadb_fdb_backup", "/replica/permissions_boundary"),
     ] {
         assert!(of_type(changes, kind).count() >= 2, "{kind}");
         for resource in of_type(changes, kind) {
