@@ -118,12 +118,16 @@ fn quotas(cluster: &Cluster, account: &Account) -> Result<()> {
     )))
 }
 
-/// A cluster that is not complete yet does not answer. It has no Flux either.
+/// Whether Flux is installed and can read the repository. A cluster that is not complete yet does not answer, and has no Flux.
 async fn has_flux(run: &Run<'_>, cluster: &Cluster) -> Result<bool> {
     let Ok(kubernetes) = Kubernetes::connect(&run.deployment.provider, cluster).await else { return Ok(false) };
     let Ok(Some(instance)) = kubernetes.get(kinds::FLUX_INSTANCE, Some(flux::NAMESPACE), "flux").await else { return Ok(false) };
     flux::check_synced_path(run, cluster, &instance)?;
-    Ok(true)
+    let has_token = match instance.text("/spec/sync/pullSecret") {
+        Some(name) => kubernetes.get(kinds::SECRET, Some(flux::NAMESPACE), name).await?.is_some(),
+        None => true,
+    };
+    Ok(has_token && flux::has_same_url(&instance, &flux::instance(cluster).await?))
 }
 
 async fn images(run: &Run<'_>) -> Result<()> {

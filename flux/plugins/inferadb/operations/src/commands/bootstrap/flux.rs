@@ -44,11 +44,16 @@ pub(super) async fn age_key(run: &Run<'_>) -> Result<Option<Secret>> {
 /// Fails if the Flux of a cluster syncs another folder. Changing that would prune what the cluster runs.
 pub(super) fn check_synced_path(run: &Run<'_>, cluster: &Cluster, running: &Object) -> Result<()> {
     let synced = running.text("/spec/sync/path").unwrap_or_default();
-    if run.deployment.fleet.root.join(synced) == cluster.folder {
+    if running.0["spec"]["sync"].is_null() || run.deployment.fleet.root.join(synced) == cluster.folder {
         return Ok(());
     }
     Err(Error::new(format!("Flux in {} syncs `{synced}`, which is not the folder of that cluster", cluster.name))
         .next("Nothing was changed. Check the cluster's name in its `cluster-settings.yaml`."))
+}
+
+/// Whether Flux reads the repository that the working tree names. Otherwise, it may never see the commit that changed the URL.
+pub(super) fn has_same_url(running: &Object, instance: &Object) -> bool {
+    running.text("/spec/sync/url") == instance.text("/spec/sync/url")
 }
 
 pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kubernetes, git: &Git) -> Result<()> {
@@ -59,6 +64,7 @@ pub(super) async fn install(run: &Run<'_>, cluster: &Cluster, kubernetes: &Kuber
     if let Some(running) = &running {
         check_synced_path(run, cluster, running)?;
     }
+    let running = running.filter(|running| has_same_url(running, &instance));
     if let (Some(url), Some(tag), true) =
         (instance.text("/spec/sync/url"), instance.text("/spec/sync/ref"), cluster.is_on_docker())
     {
