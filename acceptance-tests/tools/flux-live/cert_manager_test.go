@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 )
 
 func (c *cluster) startCertManager() {
@@ -45,9 +46,15 @@ func (c *cluster) issue(certificate object) error {
 		secret := newSecret(certificate.namespace(), certificate.text("spec", "secretName"), keys...)
 		err = c.create(nil, merged(secret, object{"type": "kubernetes.io/tls", "metadata": certificate.at("spec", "secretTemplate")}))
 	}
-	if err != nil {
+	status := object{}
+	if err == nil {
+		issued := must(time.Parse(time.RFC3339, certificate.text("metadata", "creationTimestamp")))
+		lifetime := must(time.ParseDuration(cmp.Or(certificate.text("spec", "duration"), "2160h")))
+		status["notAfter"] = issued.Add(lifetime).Format(time.RFC3339)
+	} else {
 		err = fmt.Errorf("cannot issue the certificate: %w", err)
 	}
 	ready := merged(condition("Ready", "Ready", "DoesNotExist", err), object{"observedGeneration": certificate.generation()})
-	return errors.Join(err, c.setStatus(certificate, object{"conditions": []object{ready}}))
+	status["conditions"] = []object{ready}
+	return errors.Join(err, c.setStatus(certificate, status))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 )
 
 const (
@@ -98,6 +99,19 @@ func (c *cluster) runBackup(backup object) error {
 		"agentCount": count, "deploymentConfigured": true,
 		"backupDetails": object{"running": true}, "generations": object{"reconciled": backup.generation()},
 	})
+}
+
+// databaseStatus returns the line that flux/database/scripts/status.sh logs.
+func (c *cluster) databaseStatus() string {
+	line := fmt.Sprint("fdb_status_timestamp_seconds=", time.Now().Unix())
+	if !slices.ContainsFunc(c.list(databaseKind), func(o object) bool { return o.get("status", "health", "available") == true }) {
+		return line + " fdb_database_available=0\n"
+	}
+	line += " fdb_database_available=1 fdb_data_healthy=1"
+	if slices.ContainsFunc(c.list(backupKind), func(o object) bool { return o.get("status", "backupDetails", "running") == true }) {
+		line += " fdb_backup_workers=10 fdb_backup_running=1 fdb_backup_lag_seconds=20"
+	}
+	return line + "\n"
 }
 
 // withImages sets the image of the containers that the operator completes.

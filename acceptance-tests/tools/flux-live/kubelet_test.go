@@ -1,16 +1,39 @@
 package live
 
 import (
+	"bufio"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
-const readyToStart = string(corev1.PodReadyToStartContainers)
+const (
+	readyToStart = string(corev1.PodReadyToStartContainers)
+	kubeletPort  = "10250"
+)
+
+// serveLog answers a request for /containerLogs/NAMESPACE/POD/CONTAINER. Only `fdb-status` logs something.
+func (c *cluster) serveLog(tunnel net.Conn) {
+	fmt.Fprint(tunnel, "HTTP/1.1 200 OK\r\n\r\n")
+	secure := tls.Server(tunnel, authority.serverConfig("kubelet"))
+	request, err := http.ReadRequest(bufio.NewReader(secure))
+	if err != nil {
+		return
+	}
+	log := ""
+	if path := strings.Split(request.URL.Path, "/"); len(path) == 5 && strings.HasPrefix(path[3], "fdb-status-") && path[4] == "foundationdb" {
+		log = c.databaseStatus()
+	}
+	fmt.Fprintf(secure, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s", len(log), log)
+}
 
 // preparePod lets KWOK start a scheduled pod if everything exists that a kubelet would mount or read for it.
 func (c *cluster) preparePod(pod object) error {

@@ -46,6 +46,13 @@ func (c *cluster) startNodes(talos machineConfig) {
 		}
 		nodes = append(nodes, c.nodesOf(name, pool, reservedOnWorkers)...)
 	}
+	for i, node := range nodes {
+		status := node.at("status")
+		status["addresses"] = []object{{"type": "Hostname", "address": node.name()}, {"type": "InternalIP", "address": fmt.Sprint("192.0.2.", i+1)}}
+		status["nodeInfo"] = object{
+			"kubeletVersion": "v" + variables.text("kubernetes_version"), "osImage": "Talos (" + variables.text("talos_version") + ")",
+		}
+	}
 	c.install("kubelet", nodes...)
 
 	// Pods start only after the kubelet's stand-in has found their Secrets and ConfigMaps.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync/atomic"
 	"testing"
 
 	"k8s.io/klog/v2"
@@ -55,7 +56,7 @@ func TestServe(t *testing.T) {
 	instance := c.get(instanceKind, fluxNamespace, "flux")
 	sync := instance.at("spec", "sync")
 	c.startFlux(instance, &source{sync: sync, url: sync.text("url")})
-	c.standIn(releaseKind, c.adoptOperator)
+	c.adoptOperator()
 	select {
 	case <-closed:
 	case <-c.ctx.Done():
@@ -63,12 +64,16 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// adoptOperator adds the label with which helm-controller marks the objects of a release.
-func (c *cluster) adoptOperator(release object) error {
-	const label = "helm.toolkit.fluxcd.io/name"
-	operator := c.get("Deployment.apps", fluxNamespace, "flux-operator")
-	if release.name() != "flux-operator" || !release.is("Ready") || operator.text("metadata", "labels", label) != "" {
-		return nil
-	}
-	return c.patch(operator, object{"metadata": object{"labels": object{label: release.name()}}})
+// adoptOperator adds the label with which helm-controller marks the objects of a release, when it first upgrades that.
+func (c *cluster) adoptOperator() {
+	var isAdopted atomic.Bool
+	c.standIn(releaseKind, func(release object) error {
+		if release.name() != "flux-operator" || !release.is("Ready") || isAdopted.Load() {
+			return nil
+		}
+		labels := object{"helm.toolkit.fluxcd.io/name": release.name()}
+		err := c.patch(c.get("Deployment.apps", fluxNamespace, release.name()), object{"metadata": object{"labels": labels}})
+		isAdopted.Store(err == nil)
+		return err
+	})
 }

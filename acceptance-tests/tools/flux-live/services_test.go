@@ -15,7 +15,7 @@ import (
 	"strings"
 )
 
-// egressConfiguration makes the API server reach webhooks and aggregated APIs through a socket of the test.
+// egressConfiguration makes the API server reach kubelets, webhooks and aggregated APIs through a socket of the test.
 func (c *cluster) egressConfiguration() object {
 	connection := object{"proxyProtocol": "HTTPConnect", "transport": object{"uds": object{"udsName": c.path("services.sock")}}}
 	return object{
@@ -46,6 +46,10 @@ func (c *cluster) serveTunnel(connection net.Conn) {
 	defer connection.Close()
 	connect, err := http.ReadRequest(bufio.NewReader(connection))
 	if err != nil {
+		return
+	}
+	if strings.HasSuffix(connect.Host, ":"+kubeletPort) && c.get("Node", "", strings.TrimSuffix(connect.Host, ":"+kubeletPort)) != nil {
+		c.serveLog(connection)
 		return
 	}
 	service, err := c.serviceAt(connect.Host)

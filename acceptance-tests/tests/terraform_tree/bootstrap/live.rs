@@ -2,12 +2,14 @@
 
 use std::fmt::Write as _;
 use std::fs;
+use std::time::Duration;
 
 use acceptance_tests::terraform::Kind;
 use sandbox::ledger::Matcher;
 use serde_json::Value as Json;
 use stand_in::{Fault, Services};
 
+use super::existing_flux::{self, versions};
 use super::fork::Fork;
 use super::hosting::{READ_TOKEN, TAG};
 use super::live_cluster::LiveCluster;
@@ -63,6 +65,18 @@ async fn assert_only_listed_remain(fork: &Fork, output: &str) {
     assert!(output.contains("This costs $2.20 a month."), "{output}");
 }
 
+/// Keeps a transcript for the guide and the README.
+fn save(fork: &Fork, name: &str, text: &str) {
+    fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), fork.kind().program()), text).unwrap();
+}
+
+/// Waits for the pods that Flux does not wait for.
+async fn assert_becomes_healthy(fork: &Fork) {
+    let mut watch = fork.spawn("flux inferadb status trial --watch --interval 5s --timeout 2m");
+    let waited = tokio::time::timeout(Duration::from_mins(5), watch.wait_for("trial-nyc1  healthy")).await;
+    assert!(waited.is_ok(), "{}", watch.output());
+}
+
 async fn follow_the_guide(kind: Kind) {
     let mut fork = Fork::start(kind).await;
     fork.variables.remove("GIT_PASSWORD");
@@ -93,11 +107,7 @@ async fn follow_the_guide(kind: Kind) {
         }
         write!(transcript, "$ {command}\r\n{}", session.finish().await.succeeds()).unwrap();
     }
-    // For the guide and the README.
-    let save = |name: &str, text: &str| {
-        fs::write(format!("{}/{name}-{}.ansi", env!("CARGO_TARGET_TMPDIR"), kind.program()), text).unwrap();
-    };
-    save("bootstrap", &transcript);
+    save(&fork, "bootstrap", &transcript);
     for expected in ["costs about $", "database is ready", "apps is ready", "trial-nyc1 serves InferaDB"] {
         assert!(transcript.contains(expected), "{expected}");
     }
@@ -109,36 +119,38 @@ async fn follow_the_guide(kind: Kind) {
     let images = cluster.kubectl("get deployments -n inferadb -o jsonpath={..image}").await;
     assert!(images.contains(&format!("{}/example/engine:{TAG}", fork.host)), "{images}");
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
-    assert_no_secret_leaks(&fork, &transcript).await;
+
+    let [status, destroy] = &guide[last + 1..] else { panic!("the guide does not end with `status` and `destroy`: {guide:?}") };
+    assert_becomes_healthy(&fork).await;
+    let mut afterwards = format!("$ {status}\r\n{}", fork.spawn_on_terminal(status).await.finish().await.succeeds());
+    save(&fork, "afterwards", &afterwards);
+    assert_no_secret_leaks(&fork, &format!("{transcript}{afterwards}")).await;
 
     // A colleague's clone, without the token. The smoke test now uses the name of the load balancer.
     let (services, smoke) = start_services(&fork, &public_name(&cluster).await);
-    let versions = "get secrets,configmaps,fluxinstances -n flux-system -o jsonpath={..resourceVersion}";
-    let before = (fork.sandbox.ledger().newest(), cluster.kubectl(versions).await);
+    let before = (fork.sandbox.ledger().newest(), versions(&cluster).await);
     let clone = format!("git clone -q {} ~/second && cd ~/second", fork.git_url());
     let again =
         fork.run(&format!("{clone} && flux inferadb bootstrap trial {smoke} --output json 2> ~/progress")).await.succeeds();
     let again: Json = serde_json::from_str(&again).unwrap();
     assert_eq!((&again["plan"]["changes"], &again["smoke"][0]["passed"]), (&Json::Array(Vec::new()), &Json::Bool(true)));
     assert_eq!(fork.writes_after(before.0), Vec::<String>::new());
-    assert_eq!(cluster.kubectl(versions).await, before.1);
+    assert_eq!(versions(&cluster).await, before.1);
 
     services.inject(Fault::WrongAudience);
     let broken = fork.run(&format!("flux inferadb bootstrap trial --only smoke --timeout 1s {smoke}")).await;
     assert_eq!(broken.code, Some(1), "{}", broken.output);
 
+    existing_flux::assert_refuses_or_repairs(&fork, &cluster).await;
+
     assert_eq!(fork.run("flux inferadb destroy trial --confirm staging").await.code, Some(2));
     assert_eq!(fork.writes_after(before.0), Vec::<String>::new());
-    let mut transcript = String::new();
-    for command in guide[last + 1..].iter().filter(|command| command.ends_with(" trial")) {
-        let mut session = fork.spawn_on_terminal(command).await;
-        if command.starts_with("flux inferadb destroy") {
-            session.answer("Type `trial` to delete it:", "trial").await;
-        }
-        write!(transcript, "$ {command}\r\n{}", session.finish().await.output).unwrap();
-        save("afterwards", &transcript);
-    }
-    assert_only_listed_remain(&fork, &transcript).await;
+    let mut session = fork.spawn_on_terminal(destroy).await;
+    session.answer("Type `trial` to delete it:", "trial").await;
+    let output = session.finish().await.succeeds();
+    write!(afterwards, "$ {destroy}\r\n{output}").unwrap();
+    save(&fork, "afterwards", &afterwards);
+    assert_only_listed_remain(&fork, &output).await;
 }
 
 /// When a run is killed, together with Terraform and the provider.

@@ -16,12 +16,17 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: flux-operator}
 spec:
-  selector: {matchLabels: {app: flux-operator}}
+  selector: {matchLabels: {app.kubernetes.io/name: flux-operator}}
   template:
-    metadata: {labels: {app: flux-operator}}
+    metadata: {labels: {app.kubernetes.io/name: flux-operator}}
     spec:
       priorityClassName: {{ .Values.priorityClassName }}
-      containers: [{name: manager, image: flux-operator, resources: {requests: {cpu: {{ .Values.resources.requests.cpu }}}}}]
+      securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: manager
+          image: flux-operator
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          resources: {{ toJson .Values.resources }}
 ";
 
 /// The cluster stops when this is dropped, because its standard input closes.

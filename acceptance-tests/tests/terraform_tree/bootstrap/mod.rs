@@ -5,6 +5,7 @@
 
 mod checks;
 mod domain;
+mod existing_flux;
 mod fork;
 mod hosting;
 mod init;
