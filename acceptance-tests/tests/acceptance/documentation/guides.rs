@@ -27,6 +27,7 @@ const VARYING: &[(&str, &str)] = &[
     (r"\b\d{4}-\d\d-\d\dT[\d:]+Z\b", "TIME"),
     (r"\b(\d+h)?(\d+m)?\d+s\b", "DURATION"),
     (r"\b[0-9a-f]{16}\b", "FINGERPRINT"),
+    (r"`/[^`]*/\.kube/", "`HOME/.kube/"),
     // New attributes change this number, and the alignment.
     (r"\b\d+ unchanged attributes?\b", "N unchanged attributes"),
     (r" +=", " ="),
