@@ -6,14 +6,14 @@ metadata:
   name: sops-age
   namespace: flux-system
 ---
-# External-secrets creates this one. Validation needs a value for its variable.
+# External-secrets creates this one. Validation needs its variable. The value is the default of the manifest.
 apiVersion: v1
 kind: Secret
 metadata:
   name: cluster-secrets
   namespace: flux-system
 stringData:
-  PAGERDUTY_ROUTING_KEY: example
+  PAGERDUTY_ROUTING_KEY: none
 ---
 # FoundationDB's operator writes the cluster file into it.
 apiVersion: v1

@@ -35,7 +35,10 @@ pub(crate) struct S3Bucket {
 
 /// Finds a bucket and its region. `owner` defaults to the account of the credentials.
 pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S3Bucket> {
-    let owner = owner.unwrap_or(&aws.identity().await?.account);
+    let owner = match owner {
+        Some(owner) => owner,
+        None => &aws.identity().await?.account,
+    };
     let object = format!("bucket `{name}`");
     let mut region = aws.region().to_owned();
     loop {

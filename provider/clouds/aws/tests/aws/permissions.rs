@@ -49,7 +49,7 @@ fn collect(folder: &Path, operations: &mut BTreeSet<String>) {
         }
         let text = std::fs::read_to_string(path).unwrap();
         let code = text.split("#[cfg(test)]").next().unwrap_or_default();
-        for line in code.lines().filter(|line| !line.contains("\"Action\":")) {
+        for line in code.lines().filter(|line| !line.contains("\"Action\":") && !line.contains("\"Condition\":")) {
             operations.extend(line.split('"').skip(1).step_by(2).filter(|literal| is_operation(literal)).map(str::to_owned));
         }
     }
