@@ -67,10 +67,7 @@ fn the_cloud_controller_manager_changes_for_one_kubernetes_version_and_leaves_fl
 fn the_registry_leaves_cosign_alone() {
     assert_eq!(
         update("registry", "3.1.2", "3.1.3"),
-        [
-            "flux/plugins/inferadb/operations/src/deployment/dev_registry.rs const REGISTRY_VERSION: &str = \"3.1.3\";",
-            "versions.yaml preferred: 3.1.3"
-        ]
+        ["deployment/dev_registry.rs const REGISTRY_VERSION: &str = \"3.1.3\";", "versions.yaml preferred: 3.1.3"]
     );
 }
 

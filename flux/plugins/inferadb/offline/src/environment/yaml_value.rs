@@ -44,7 +44,7 @@ mod tests {
     #[test]
     fn changes_only_the_value() {
         for (old, value, new) in [
-            ("# c\na:\n  - b: x # why\n", "y", "# c\na:\n  - b: y # why\n"),
+            ("# c\na:\n  - b: x # why\n", "z", "# c\na:\n  - b: z # why\n"),
             ("a:\n  - b: \"x # y\" # why\r\n", "z", "a:\n  - b: \"z\" # why\r\n"),
             ("a:\n  - b: x", "1.10", "a:\n  - b: \"1.10\""),
             ("a:\n  - b: 'x'\n", "x", "a:\n  - b: 'x'\n"),
