@@ -1,4 +1,4 @@
-//! What stands for values that only the cluster knows.
+//! Placeholders for values that only the cluster knows.
 
 /// Replaces variables whose values only the cluster knows.
 pub(crate) const PLACEHOLDER: &str = "placeholder";

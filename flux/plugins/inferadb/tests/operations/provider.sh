@@ -29,5 +29,6 @@ done
 name=${id##*/}
 [ ! -e "$name.hangs" ] || exec sleep 600
 [ ! -e "$name.error" ] || { cat "$name.error" >&2 && exit 1; }
+# shellcheck disable=SC2016 # The backticks are part of the message.
 [ -e "$name.$1" ] || { printf 'error: Cluster `%s` does not exist\n\nThe account has no such resource.\n' "$id" >&2 && exit 1; }
 cat "$name.$1"

@@ -97,7 +97,7 @@ impl Terraform {
     }
 
     fn locked(&self, id: &str, output: &str) -> Error {
-        Error::new(format!("the state is locked by {}", field(output, "Who").unwrap_or("somebody else"))).next(format!(
+        Error::new(format!("the state is locked by {}", field(output, "Who").unwrap_or("someone else"))).next(format!(
             "Wait for that run. If it was killed, run `{} force-unlock {id}` in `{}`.",
             self.tool.path.file_name().unwrap_or_default().display(),
             self.folder.display()
