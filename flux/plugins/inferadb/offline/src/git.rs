@@ -56,7 +56,7 @@ pub(crate) fn is_valid_path(path: &str) -> bool {
 }
 
 /// Returns the root of the repository that contains a folder.
-pub(crate) fn enclosing_repository(folder: &Path) -> Option<&Path> {
+pub fn enclosing_repository(folder: &Path) -> Option<&Path> {
     // `.git` is a file in a submodule and in a linked worktree.
     folder.ancestors().find(|folder| folder.join(".git").exists())
 }

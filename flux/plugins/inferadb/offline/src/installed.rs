@@ -12,7 +12,7 @@ use crate::error::{Error, Result};
 use crate::program::{self, Scratch};
 
 /// Returns the path in an environment variable, unless that is empty.
-pub(crate) fn path_from_env(variable: &str) -> Option<PathBuf> {
+pub fn path_from_env(variable: &str) -> Option<PathBuf> {
     std::env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
@@ -57,10 +57,9 @@ impl Tool {
         let failed = |source| Error::Program { program: path.display().to_string(), source, advice };
         let meta = std::fs::metadata(path).map_err(failed)?;
         let modified = meta.modified().ok().and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok()).unwrap_or_default();
-        let key = |confinement: Confinement| {
-            let key = format!("version\0{}\0{}\0{}", path.display(), meta.len(), modified.as_nanos());
-            hex(&Sha256::digest(format!("{key}\0{}\0{confinement:?}", confinement::is_supported())))
-        };
+        let program =
+            format!("version\0{}\0{}\0{}\0{}", path.display(), meta.len(), modified.as_nanos(), confinement::is_supported());
+        let key = |confinement: Confinement| hex(&Sha256::digest(format!("{program}\0{confinement:?}")));
         let tool = |confinement| Tool { path: path.to_owned(), confinement };
         for confinement in [Confinement::Landlock, Confinement::None] {
             if let Some(version) = cache.get(&key(confinement)) {

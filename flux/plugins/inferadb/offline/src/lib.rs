@@ -57,4 +57,5 @@ mod yaml;
 
 pub use cli::Command;
 pub use commands::{Status, complete, run};
-pub use installed::find_on_path;
+pub use git::enclosing_repository;
+pub use installed::{find_on_path, path_from_env};

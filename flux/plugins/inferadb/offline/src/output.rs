@@ -44,6 +44,11 @@ pub fn print_message(message: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{}", escape_lines(message));
 }
 
+/// Returns a number with its noun, such as `1 node` or `3 nodes`.
+pub fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
 /// Whether results may contain colors.
 pub fn has_colors() -> bool {
     let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");

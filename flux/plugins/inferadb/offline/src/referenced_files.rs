@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::field_path::visit_values;
-use crate::render::KUSTOMIZATION_FILE_NAMES;
+use crate::render::kustomization_files;
 use crate::tree::{Tree, join, join_secure, parent_of};
 use crate::yaml;
 
@@ -81,10 +81,6 @@ fn known_part(path: &str) -> Option<&str> {
     path.find(['$', '<', '{']).map(|start| parent_of(&path[..start]))
 }
 
-pub(crate) fn is_kustomization_file(path: &str) -> bool {
-    path.rsplit('/').next().is_some_and(|name| KUSTOMIZATION_FILE_NAMES.contains(&name))
-}
-
 struct Walk<'t> {
     tree: &'t Tree,
     files: Files,
@@ -98,13 +94,9 @@ impl Walk<'_> {
         *existing = role.max(*existing);
     }
 
-    fn kustomization_files(&self, folder: &str) -> Vec<String> {
-        KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)).filter(|file| self.tree.has_file(file)).collect()
-    }
-
     fn add_folder(&mut self, folder: &str) {
         let tree = self.tree;
-        let own = self.kustomization_files(folder);
+        let own: Vec<String> = kustomization_files(tree, folder).collect();
         if own.is_empty() {
             return self.add_manifests(folder);
         }
@@ -128,7 +120,7 @@ impl Walk<'_> {
     fn add_manifests(&mut self, folder: &str) {
         for file in self.tree.files_below(folder) {
             let mut subfolders = file.match_indices('/').map(|(end, _)| &file[..end]).filter(|one| one.len() > folder.len());
-            match subfolders.find(|subfolder| !self.kustomization_files(subfolder).is_empty()) {
+            match subfolders.find(|subfolder| kustomization_files(self.tree, subfolder).next().is_some()) {
                 Some(subfolder) => self.pending.push(subfolder.to_owned()),
                 None if matches!(file.rsplit_once('.'), Some((_, "yaml" | "yml"))) => self.add(file, Role::Resource),
                 None => {}

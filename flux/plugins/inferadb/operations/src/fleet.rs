@@ -24,7 +24,7 @@ impl RepositoryArgs {
     pub fn root(&self) -> Result<PathBuf> {
         let start = self.repo.as_deref().unwrap_or(Path::new("."));
         let folder = start.canonicalize().map_err(|error| Error::file("read", start, error))?;
-        let enclosing = folder.ancestors().find(|folder| folder.join(".git").exists()).filter(|_| self.repo.is_none());
+        let enclosing = inferadb_offline::enclosing_repository(&folder).filter(|_| self.repo.is_none());
         Ok(enclosing.unwrap_or(&folder).to_owned())
     }
 }

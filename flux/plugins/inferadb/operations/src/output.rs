@@ -1,6 +1,7 @@
 //! Results, as text or JSON.
 
 use clap::{Args, ValueEnum};
+pub use inferadb_offline::output::count;
 use inferadb_offline::output::{self, escape_line, escape_lines};
 use serde::Serialize;
 
@@ -75,11 +76,6 @@ impl Table {
         };
         self.rows.iter().map(line).collect()
     }
-}
-
-/// Returns a number with its noun, such as `1 node` or `3 nodes`.
-pub fn count(number: usize, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// Returns text on one line of at most `limit` characters.

@@ -4,7 +4,7 @@ use super::{Checker, Violation};
 use crate::field_path::parse_path;
 use crate::fleet::Applier;
 use crate::location::Location;
-use crate::render::{KUSTOMIZATION_FILE_NAMES, unknown_fields};
+use crate::render::{is_kustomization_file, unknown_fields};
 use crate::yaml;
 
 pub(super) fn find_mistakes<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
@@ -47,7 +47,7 @@ fn find_dropped(checker: &Checker<'_>, applier: &Applier) -> Vec<(Location, Stri
 }
 
 fn find_unknown_fields(checker: &Checker<'_>, applier: &Applier) -> Vec<(Location, String)> {
-    let is_kustomization = |file: &&String| KUSTOMIZATION_FILE_NAMES.contains(&file.rsplit('/').next().unwrap_or_default());
+    let is_kustomization = |file: &&String| is_kustomization_file(file);
     let mut unknown = Vec::new();
     for file in applier.files.iter().filter(is_kustomization) {
         let Some(node) = checker.context.tree.text(file).ok().and_then(|text| yaml::parse_one(&text).ok()) else { continue };

@@ -6,7 +6,7 @@ use super::manifests::{self, mentions_kustomization};
 use super::{Definition, SyncManifest, UnbuiltCluster, bootstrap, is_within};
 use crate::location::Location;
 use crate::object::Object;
-use crate::render::KUSTOMIZATION_FILE_NAMES;
+use crate::render::is_kustomization_file;
 use crate::tree::{Tree, join, join_secure, parent_of};
 
 pub(super) struct References {
@@ -35,8 +35,6 @@ impl Kustomization {
 
 impl References {
     pub(super) fn read(tree: &Tree) -> Self {
-        let is_kustomization_file =
-            |path: &str| path.rsplit('/').next().is_some_and(|name| KUSTOMIZATION_FILE_NAMES.contains(&name));
         let files = manifests::read(tree, |path, text| is_kustomization_file(path) || mentions_kustomization(text));
         let mut references = References { kustomizations: Vec::new(), included: Vec::new() };
         for file in &files {

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::build_error::{line_of_reference, missing_file};
 use super::document::Document;
-use super::kustomization_file::{KUSTOMIZATION_FILE_NAMES, KustomizationFile};
+use super::kustomization_file::{KUSTOMIZATION_FILE_NAMES, KustomizationFile, kustomization_files};
 use super::merged_lists;
 use super::references::{self, Role, fold_case};
 use super::remote::{self, RemoteReference};
@@ -90,7 +90,7 @@ pub(super) fn collect(
     collector.add_kustomization(folder, &kustomization.path, &mut content)?;
     let Collector { mut input, rewritten, has_patches, has_schema, .. } = collector;
     // Kustomize reports an error if there is more than one.
-    for path in KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)).filter(|path| tree.has_file(path)) {
+    for path in kustomization_files(tree, folder) {
         input.files.insert(path.clone(), tree.bytes(&path)?);
     }
     input.needs_merged_lists = has_patches && !has_schema && !input.needs_all;
@@ -129,8 +129,7 @@ impl Collector<'_> {
         if !self.folders.insert(folder.to_owned()) {
             return Ok(());
         }
-        let paths = KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name));
-        let paths: Vec<String> = paths.filter(|path| self.tree.has_file(path)).collect();
+        let paths: Vec<String> = kustomization_files(self.tree, folder).collect();
         if paths.is_empty() && self.confinement == Confinement::None {
             return self.add_missing(origin, &format!("{reference}/{}", KUSTOMIZATION_FILE_NAMES[0]));
         }

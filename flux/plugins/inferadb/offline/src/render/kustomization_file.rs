@@ -17,14 +17,19 @@ pub(super) struct KustomizationFile {
     pub(super) content: Map<String, Value>,
 }
 
-/// Returns the path of a folder's `kustomization.yaml`.
-fn find(tree: &Tree, folder: &str) -> Option<String> {
-    KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)).find(|path| tree.has_file(path))
+/// Returns the paths of a folder's `kustomization.yaml` files. Flux uses the first, and kustomize refuses more than one.
+pub(crate) fn kustomization_files<'t>(tree: &'t Tree, folder: &'t str) -> impl Iterator<Item = String> {
+    KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)).filter(|path| tree.has_file(path))
+}
+
+/// Returns whether a path has the name of a `kustomization.yaml`.
+pub(crate) fn is_kustomization_file(path: &str) -> bool {
+    path.rsplit('/').next().is_some_and(|name| KUSTOMIZATION_FILE_NAMES.contains(&name))
 }
 
 /// Generates the `kustomization.yaml` of a folder.
 pub(super) fn generate(tree: &Tree, folder: &str, spec: &Value) -> Result<KustomizationFile> {
-    let (path, mut content) = match find(tree, folder) {
+    let (path, mut content) = match kustomization_files(tree, folder).next() {
         Some(path) => {
             let mut content = read(tree, &path)?;
             if !content.contains_key("resources") {
@@ -111,7 +116,7 @@ fn kustomization_folder(tree: &Tree, folder: &str, path: &str) -> Option<String>
         .map(|(at, _)| at)
         .filter(|at| *at >= start)
         .map(|at| &path[..at])
-        .find(|inner| find(tree, inner).is_some())
+        .find(|inner| kustomization_files(tree, inner).next().is_some())
         .map(str::to_owned)
 }
 

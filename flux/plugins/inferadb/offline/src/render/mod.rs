@@ -16,7 +16,7 @@ mod renderer;
 
 pub(crate) use document::Document;
 pub(crate) use kustomization_fields::unknown_fields;
-pub(crate) use kustomization_file::KUSTOMIZATION_FILE_NAMES;
+pub(crate) use kustomization_file::{KUSTOMIZATION_FILE_NAMES, is_kustomization_file, kustomization_files};
 pub(crate) use kustomize::{Kustomize, VERSION};
 pub(crate) use remote::RemoteReference;
 pub(crate) use renderer::{PreparedBuild, Rendered, Renderer};

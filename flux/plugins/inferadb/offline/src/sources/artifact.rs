@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::error::{Error, Result};
-use crate::render::{KUSTOMIZATION_FILE_NAMES, Rendered};
+use crate::render::{Rendered, kustomization_files};
 use crate::tree::{Tree, is_within, join, join_secure, parent_of};
 
 /// The files of a source. Also caches what was rendered from them, since clusters share most of their Kustomizations.
@@ -65,9 +65,7 @@ impl Artifact {
     /// Returns an error for each unavailable source below a path, if Flux applies everything that it finds there.
     pub(crate) fn gaps_at(&self, path: &str) -> Vec<Error> {
         let folder = join_secure(path);
-        let has_list = |folder: &str| {
-            KUSTOMIZATION_FILE_NAMES.iter().filter_map(|name| join(folder, name)).any(|file| self.tree.has_file(&file))
-        };
+        let has_list = |folder: &str| kustomization_files(&self.tree, folder).next().is_some();
         let is_scanned = |included: &str| {
             let parents = std::iter::successors(Some(included), |path| (*path != folder).then(|| parent_of(path)));
             is_within(included, &folder) && !parents.into_iter().any(has_list)

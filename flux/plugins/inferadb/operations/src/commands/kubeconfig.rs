@@ -113,7 +113,7 @@ pub(crate) async fn kubeconfig(args: &KubeconfigArgs) -> Result<Status> {
 
 pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
     let options: Vec<String> = args.roles.iter().map(|role| format!("--role={role}")).collect();
-    let chosen = std::env::var_os("TALOSCONFIG").filter(|path| !path.is_empty()).map(PathBuf::from);
+    let chosen = inferadb_offline::path_from_env("TALOSCONFIG");
     run(&args.common, "talosconfig", &options, &or_in_home(args.file.clone().or(chosen), ".talos/config")?).await
 }
 

@@ -9,7 +9,7 @@ const VARIABLE: &str = "INFERADB_PROVIDER";
 
 /// Returns `$INFERADB_PROVIDER`, or else the binary next to this program or on `PATH`.
 pub(super) fn locate() -> Result<PathBuf> {
-    if let Some(path) = std::env::var_os(VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from) {
+    if let Some(path) = inferadb_offline::path_from_env(VARIABLE) {
         return std::path::absolute(&path).ok().filter(|path| path.is_file()).ok_or_else(|| {
             Error::new(format!("`{}` is not a file", path.display())).next(format!("Correct or unset `{VARIABLE}`."))
         });

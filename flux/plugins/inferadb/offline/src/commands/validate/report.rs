@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::checks::{Finding, NotChecked, RULES, Report};
 use crate::escape::{escape_line, escape_lines};
+use crate::output;
 
 /// Formats one finding per line, as compilers do.
 pub(super) fn text(report: &Report, with_waived: bool, has_colors: bool) -> String {
@@ -64,12 +65,12 @@ fn clusters(finding: &Finding) -> String {
 pub(super) fn summary(report: &Report, missing_schemas: Option<&str>, turned_off: &[&str]) -> String {
     let mut out = format!(
         "{} checked: {}, {} waived",
-        plural(report.objects, "object"),
-        plural(report.findings.len(), "finding"),
+        output::count(report.objects, "object"),
+        output::count(report.findings.len(), "finding"),
         report.waived.len()
     );
     if !report.warnings.is_empty() {
-        let _ = write!(out, ", {}", plural(report.warnings.len(), "warning"));
+        let _ = write!(out, ", {}", output::count(report.warnings.len(), "warning"));
     }
     if !turned_off.is_empty() {
         let _ = write!(out, "; `skip-rules` turns off {}", turned_off.join(", "));
@@ -79,11 +80,11 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>, turned_off
     }
     if !report.kinds_without_schema.is_empty() {
         let objects = report.kinds_without_schema.values().sum();
-        let _ = write!(out, "; no schema for {}: {}", plural(objects, "object"), keys(&report.kinds_without_schema));
+        let _ = write!(out, "; no schema for {}: {}", output::count(objects, "object"), keys(&report.kinds_without_schema));
     }
     if !report.unsupported_crd_rules.is_empty() {
         let rules = report.unsupported_crd_rules.values().map(BTreeSet::len).sum();
-        let _ = write!(out, "; {} not supported: {}", plural(rules, "CRD rule"), keys(&report.unsupported_crd_rules));
+        let _ = write!(out, "; {} not supported: {}", output::count(rules, "CRD rule"), keys(&report.unsupported_crd_rules));
     }
     if !report.unavailable_charts.is_empty() {
         let _ = write!(
@@ -98,13 +99,9 @@ pub(super) fn summary(report: &Report, missing_schemas: Option<&str>, turned_off
     let partly: BTreeSet<(&String, &String)> =
         report.not_checked.iter().flat_map(|one| one.clusters.iter().map(move |cluster| (cluster, &one.object))).collect();
     if !partly.is_empty() {
-        let _ = write!(out, "; {} not fully checked, see `--not-checked`", plural(partly.len(), "object"));
+        let _ = write!(out, "; {} not fully checked, see `--not-checked`", output::count(partly.len(), "object"));
     }
     out
-}
-
-fn plural(count: usize, word: &str) -> String {
-    format!("{count} {word}{}", if count == 1 { "" } else { "s" })
 }
 
 fn keys<V>(map: &BTreeMap<String, V>) -> String {
