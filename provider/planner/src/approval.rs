@@ -1,0 +1,95 @@
+//! The disruptions that a user has seen in a plan. The apply causes no others.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::observation::{MachineId, Observation};
+use crate::plan::Plan;
+use crate::step::Step;
+
+/// What an apply may disrupt. The default allows only steps that take nothing out of service.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Approval {
+    /// The machines that the plan saw.
+    known: BTreeSet<MachineId>,
+    unhealthy: BTreeSet<MachineId>,
+    deleted: BTreeSet<MachineId>,
+    /// The nodes that lose a machine which the apply itself creates.
+    deleted_later: BTreeSet<String>,
+    /// The nodes that reboot or are deleted.
+    drained: BTreeSet<String>,
+    /// The spot and autoscaling pools that lose nodes.
+    pools: BTreeSet<String>,
+    interrupts_api: bool,
+}
+
+impl Approval {
+    /// Approves the plan for this observation.
+    pub fn of(observed: &Observation, plan: &Plan) -> Self {
+        let mut approval = Self::default();
+        for machine in &observed.machines {
+            approval.known.insert(machine.id.clone());
+            approval.unhealthy.extend(machine.is_unhealthy.then(|| machine.id.clone()));
+        }
+        for planned in &plan.steps {
+            approval.interrupts_api |= planned.interrupts_api;
+            match &planned.step {
+                Step::Nodes { action, targets, .. } if action.reboots() || action.deletes() => {
+                    approval.drained.extend(targets.iter().map(|target| target.node.to_string()));
+                    for target in targets.iter().filter(|_| action.deletes()) {
+                        if approval.known.contains(&target.id) {
+                            approval.deleted.insert(target.id.clone());
+                        } else {
+                            approval.deleted_later.insert(target.node.to_string());
+                        }
+                    }
+                }
+                Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => drop(approval.pools.insert(pool.clone())),
+                // Until it has the new settings, a group can launch nodes with the old ones.
+                Step::ApplyGroups { pool, trust, .. }
+                    if observed.groups.iter().any(|group| group.pool == *pool && group.launches != Some(*trust)) =>
+                {
+                    approval.pools.insert(pool.clone());
+                }
+                _ => {}
+            }
+        }
+        approval
+    }
+
+    /// Leaves the repair of machines that have become unhealthy since the plan to the next one.
+    pub fn defer_repairs(&self, observed: &mut Observation) {
+        for machine in &mut observed.machines {
+            machine.is_unhealthy &= self.unhealthy.contains(&machine.id);
+        }
+    }
+
+    /// Returns the disruptions of a later plan that are not approved, such as `reboot general-0`.
+    pub fn excess(&self, plan: &Plan) -> BTreeSet<String> {
+        let mut excess = BTreeSet::new();
+        for planned in &plan.steps {
+            if planned.interrupts_api && !self.interrupts_api {
+                excess.insert("restart the only API server".to_owned());
+            }
+            match &planned.step {
+                Step::Nodes { action, targets, .. } => {
+                    for target in targets {
+                        let node = target.node.to_string();
+                        let is_own = !self.known.contains(&target.id) && self.deleted_later.contains(&node);
+                        if action.deletes() && !self.deleted.contains(&target.id) && !is_own {
+                            excess.insert(format!("delete {node}"));
+                        } else if action.reboots() && !self.drained.contains(&node) {
+                            excess.insert(format!("reboot {node}"));
+                        }
+                    }
+                }
+                Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } if !self.pools.contains(pool) => {
+                    excess.insert(format!("delete nodes of pool {pool}"));
+                }
+                _ => {}
+            }
+        }
+        excess
+    }
+}

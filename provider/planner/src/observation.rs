@@ -1,0 +1,313 @@
+//! What the cloud, Talos, etcd and Kubernetes say about a cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use semver::Version;
+use serde::{Deserialize, Serialize};
+
+use crate::spec::NodeName;
+
+/// The state of a cluster. Machine configs and other settings appear only as their difference from the spec.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Observation {
+    /// Whether the cluster has been in service.
+    pub phase: Phase,
+    /// All machines except those of groups.
+    pub machines: Vec<Machine>,
+    /// The groups of spot and autoscaling pools.
+    pub groups: Vec<Group>,
+    /// The pools with machines that have left their group and still exist.
+    pub detached: BTreeSet<String>,
+    /// The worker pools after the last complete apply. Only they tell a renamed pool from two unrelated ones.
+    pub applied_pools: BTreeSet<String>,
+    /// The zones of nodes whose machines no longer exist.
+    pub former_zones: BTreeMap<NodeName, String>,
+    /// Number of voting etcd members without a machine.
+    pub lost_voters: usize,
+    /// Number of etcd learners without a machine.
+    pub lost_learners: usize,
+    /// Whether the Kubernetes API responds.
+    pub api_responds: bool,
+    /// Whether the cluster moves to new CAs.
+    pub rotates_cas: bool,
+    /// Whether objects of deleted machines may be left.
+    pub has_leftovers: bool,
+    /// The tasks that the running apply has completed. No API shows them, and each can be repeated.
+    pub completed: BTreeSet<Task>,
+}
+
+/// A step for the whole cluster, which an apply runs at most once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Task {
+    /// Starts etcd on one node, empty or from the snapshot, unless a node has etcd data.
+    Bootstrap,
+    /// Deletes the old cluster's nodes from restored data, and updates its manifests.
+    AdaptRestoredObjects,
+    /// Stores a snapshot of etcd.
+    Snapshot,
+    /// Lets the cloud controller manager initialize the nodes that registered without it.
+    InitializeNodes,
+    /// Checks for objects of removed APIs, and pulls the images of Kubernetes on all nodes.
+    PrepareKubernetes,
+    /// Updates kube-proxy and the other manifests that depend on the version of Kubernetes.
+    UpdateManifests,
+    /// Restarts the pods of `kube-system` and of control-plane nodes that know only the old CA.
+    RestartPods,
+    /// Deletes the Node objects, images, templates and snapshots that nothing uses.
+    CleanUp,
+}
+
+/// The phase of a cluster's life.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Phase {
+    /// It has never been in service, so its machines have nothing to lose.
+    Creating {
+        /// Whether etcd starts from a snapshot.
+        restores: bool,
+        /// Whether an apply may have bootstrapped etcd.
+        may_have_etcd: bool,
+    },
+    /// Its creation is complete.
+    #[default]
+    Running,
+}
+
+/// The cloud's ID of a machine.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct MachineId(pub String);
+
+/// A machine. If it does not respond, its versions and settings are the last known ones.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Machine {
+    /// The cloud's ID.
+    pub id: MachineId,
+    /// The node that it is, was or becomes.
+    pub node: NodeName,
+    /// Zone.
+    pub zone: String,
+    /// The cloud's name of its type.
+    pub machine_type: String,
+    /// Its generation when it was created.
+    pub generation: u32,
+    /// Whether it was created with the secrets that the cluster should have.
+    pub has_current_secrets: bool,
+    /// Whether it runs, and its Talos API responds.
+    pub power: Power,
+    /// Whether Kubernetes reports it as ready. Without that API or a CNI, whether it responds.
+    pub is_ready: bool,
+    /// Whether the cloud or Kubernetes has reported it as unhealthy for ten minutes.
+    pub is_unhealthy: bool,
+    /// Whether a drain has cordoned it.
+    pub is_drained: bool,
+    /// Whether an apply has seen it healthy with the machine config that it runs.
+    pub is_verified: bool,
+    /// Its part in etcd. `None` for workers.
+    pub etcd: Option<Etcd>,
+    /// Version of Talos.
+    pub talos: Version,
+    /// Whether its system extensions differ.
+    pub has_other_extensions: bool,
+    /// Whether an installer has run since it booted, so that its next boot may start something else.
+    pub has_pending_installation: bool,
+    /// Versions of Kubernetes' components. Workers have only the kubelet.
+    pub components: BTreeMap<Component, Version>,
+    /// What its machine config needs, apart from `components` and `trust`.
+    pub config: ConfigChange,
+    /// Whether its version of Talos accepts the specified machine config.
+    pub accepts_config: bool,
+    /// The CAs in its machine config.
+    pub trust: Trust,
+    /// The issuers of its API server.
+    pub issuer: Issuer,
+    /// Whether it has registered without the cloud controller manager that it should have.
+    pub needs_initialization: bool,
+    /// Its root disk.
+    pub disk: Disk,
+    /// Whether its disk has grown since it booted. Talos extends the partition at boot.
+    pub has_unused_disk_space: bool,
+    /// Whether labels differ that only the Kubernetes API can set.
+    pub has_other_labels: bool,
+    /// Whether it is a target of the ingress load balancer.
+    pub is_target: bool,
+}
+
+/// Whether a machine runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Power {
+    /// It is stopped, or has no address yet.
+    Stopped,
+    /// It runs, but its Talos API does not respond.
+    Silent,
+    /// Its Talos API responds.
+    Responding,
+}
+
+/// The part of a control-plane machine in etcd, from the least to the most useful.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Etcd {
+    /// It was a member, and has lost its data.
+    Left,
+    /// It is a learner that Talos no longer promotes.
+    Stranded,
+    /// It is no member yet, or a learner.
+    Joining,
+    /// It counts for the quorum, but is down or knows no leader. Without a quorum, all machines are assumed to be this.
+    UnhealthyVoter,
+    /// It votes, and knows the leader.
+    Voter,
+}
+
+/// A component of Kubernetes, in the order of an upgrade.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Component {
+    /// kube-apiserver.
+    ApiServer,
+    /// kube-controller-manager.
+    ControllerManager,
+    /// kube-scheduler.
+    Scheduler,
+    /// The settings of kube-proxy, which only control-plane nodes have.
+    Proxy,
+    /// The kubelet.
+    Kubelet,
+}
+
+/// What it takes to give a machine the specified config.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ConfigChange {
+    /// It has that config.
+    None,
+    /// No reboot.
+    InPlace,
+    /// A reboot.
+    Reboot,
+    /// Its config is unknown, so it may take a reboot.
+    Unknown,
+}
+
+/// The CAs of a node, in the order of a rotation. Outside a rotation, all nodes have [`Trust::New`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Trust {
+    /// It does not accept the new CAs.
+    Old,
+    /// It uses the old CAs, and also accepts the new ones.
+    OldAndNew,
+    /// It uses the new CAs, and also accepts the old ones.
+    NewAndOld,
+    /// It knows only the new CAs.
+    New,
+}
+
+/// The issuers of service-account tokens, in the order of a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Issuer {
+    /// It refuses tokens of the specified issuer.
+    Previous,
+    /// It accepts them, but issues others.
+    Accepted,
+    /// It issues them, or is a worker.
+    Current,
+}
+
+/// How a root disk differs from the specified one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Disk {
+    /// It does not.
+    Current,
+    /// A change needs no further reboot.
+    Differs,
+    /// It has to grow, which takes a reboot.
+    TooSmall,
+}
+
+/// The group of a pool in one zone.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Group {
+    /// Name of the pool.
+    pub pool: String,
+    /// Zone.
+    pub zone: String,
+    /// The number of nodes that the cloud maintains.
+    pub size: u32,
+    /// Whether its limits or other settings may differ.
+    pub has_other_settings: bool,
+    /// The CAs of the nodes that it launches. `None` if these nodes differ from the spec in something else.
+    pub launches: Option<Trust>,
+    /// The same for each of its nodes.
+    pub nodes: Vec<Option<Trust>>,
+}
+
+impl Component {
+    /// All components, in the order of an upgrade.
+    pub const ALL: [Self; 5] = [Self::ApiServer, Self::ControllerManager, Self::Scheduler, Self::Proxy, Self::Kubelet];
+}
+
+impl Machine {
+    pub(crate) fn is_control_plane(&self) -> bool {
+        self.node.is_control_plane()
+    }
+
+    pub(crate) fn responds(&self) -> bool {
+        self.power == Power::Responding
+    }
+
+    /// Returns whether pods can run on it.
+    pub fn serves(&self) -> bool {
+        self.responds() && self.is_ready && !self.is_drained
+    }
+
+    /// Returns whether waiting for it is pointless.
+    pub(crate) fn is_dead(&self) -> bool {
+        self.is_unhealthy && self.power == Power::Silent
+    }
+
+    /// Returns whether it counts for etcd's quorum.
+    pub fn is_voter(&self) -> bool {
+        self.etcd >= Some(Etcd::UnhealthyVoter)
+    }
+
+    /// Returns whether it votes, and knows the leader.
+    pub fn is_healthy_voter(&self) -> bool {
+        self.etcd == Some(Etcd::Voter)
+    }
+
+    /// Returns what [`crate::Action::Configure`] takes, which also makes it use its whole disk.
+    pub(crate) fn pending_change(&self) -> ConfigChange {
+        if self.has_unused_disk_space { ConfigChange::Reboot } else { self.config }
+    }
+}
+
+impl ConfigChange {
+    /// Returns whether the machine may reboot.
+    pub fn may_reboot(self) -> bool {
+        matches!(self, Self::Reboot | Self::Unknown)
+    }
+}
+
+impl Observation {
+    /// Returns the machine with this ID.
+    pub fn machine(&self, id: &MachineId) -> Option<&Machine> {
+        self.machines.iter().find(|machine| machine.id == *id)
+    }
+
+    /// Returns the number of etcd members that count for the quorum.
+    pub fn voters(&self) -> usize {
+        self.lost_voters + self.machines.iter().filter(|machine| machine.is_voter()).count()
+    }
+
+    /// Returns the number of etcd members that vote and know the leader.
+    pub fn healthy_voters(&self) -> usize {
+        self.machines.iter().filter(|machine| machine.is_healthy_voter()).count()
+    }
+
+    pub(crate) fn has_quorum(&self) -> bool {
+        self.healthy_voters() > self.voters() / 2
+    }
+}
+
+impl Trust {
+    /// Returns whether the new CAs issue certificates. A machine with such user data needs no other replacement.
+    pub fn has_new_keys(self) -> bool {
+        self >= Self::NewAndOld
+    }
+}

@@ -1,0 +1,135 @@
+//! What a cluster looks like after a step has succeeded.
+
+use semver::Version;
+
+use crate::observation::{Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Power};
+use crate::spec::Spec;
+use crate::step::{Action, NewNode, Step, Target};
+
+/// Applies a step to an observation. `number` tells the machines of different steps apart.
+pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number: usize) {
+    observed.has_leftovers = true;
+    match step {
+        Step::Create { nodes, kubernetes } => {
+            observed.machines.extend(nodes.iter().filter_map(|node| new_machine(spec, node, kubernetes, number)));
+        }
+        Step::Nodes { action, targets, .. } if action.deletes() => {
+            for machine in observed.machines.extract_if(.., |machine| targets.iter().any(|target| target.id == machine.id)) {
+                if *action != Action::Discard {
+                    observed.former_zones.insert(machine.node, machine.zone);
+                }
+            }
+        }
+        Step::Nodes { action, targets, .. } => {
+            for target in targets {
+                if let Some(machine) = observed.machines.iter_mut().find(|machine| machine.id == target.id) {
+                    change(spec, machine, *action, target);
+                }
+            }
+            observed.api_responds |= *action == Action::Verify;
+        }
+        Step::RemoveLostMembers => (observed.lost_voters, observed.lost_learners) = (0, 0),
+        Step::SetTargets(targets) => {
+            for machine in &mut observed.machines {
+                machine.is_target = targets.contains(&machine.id);
+            }
+        }
+        Step::ApplyGroups { pool, sizes, trust } => {
+            for (zone, size) in sizes {
+                let old = observed.groups.extract_if(.., |group| group.pool == *pool && group.zone == *zone).last();
+                let (size, mut nodes) = old.map_or((*size, Vec::new()), |group| (group.size.max(*size), group.nodes));
+                nodes.resize(nodes.len().max(size as usize), Some(*trust));
+                let (pool, zone) = (pool.clone(), zone.clone());
+                observed.groups.push(Group { pool, zone, size, has_other_settings: false, launches: Some(*trust), nodes });
+            }
+        }
+        Step::RollGroups { pool, trust } => {
+            observed.detached.remove(pool);
+            for group in observed.groups.iter_mut().filter(|group| group.pool == *pool) {
+                if let Some(limits) = spec.limits(pool, &group.zone) {
+                    group.size = group.size.min(limits.max);
+                    group.nodes = vec![Some(*trust); group.size as usize];
+                }
+            }
+        }
+        Step::RemoveGroups { pool, zones } => {
+            observed.detached.remove(pool);
+            observed.groups.retain(|group| group.pool != *pool || !zones.contains(&group.zone));
+        }
+        Step::Task(task) => drop(observed.completed.insert(*task)),
+    }
+}
+
+fn change(spec: &Spec, machine: &mut Machine, action: Action, target: &Target) {
+    match action {
+        Action::Start => (machine.power, machine.is_verified, machine.is_unhealthy) = (Power::Silent, false, false),
+        Action::Contact => machine.power = Power::Responding,
+        Action::Verify => {
+            (machine.is_verified, machine.has_other_labels) = (true, false);
+            return_to_service(machine);
+        }
+        Action::Configure(_) => (machine.config, machine.trust) = (ConfigChange::None, target.trust),
+        Action::SetVersion(component) => drop(machine.components.insert(component, spec.kubernetes.clone())),
+        Action::SetTrust => machine.trust = target.trust,
+        Action::SetIssuer(issuer) => machine.issuer = issuer,
+        Action::Label => machine.has_other_labels = false,
+        Action::ChangeDisk => {
+            machine.has_unused_disk_space |= machine.disk == Disk::TooSmall;
+            machine.disk = Disk::Current;
+        }
+        Action::UpgradeTalos => {
+            machine.talos = (&machine.talos).max(&spec.talos).clone();
+            (machine.has_other_extensions, machine.accepts_config) = (false, true);
+        }
+        Action::Rebuild => {
+            (machine.talos, machine.accepts_config) = (spec.talos.clone(), true);
+            machine.has_current_secrets = target.trust.has_new_keys();
+        }
+        Action::KeepInstallation => machine.has_pending_installation = false,
+        Action::RejoinEtcd => machine.etcd = Some(Etcd::Joining),
+        Action::Remove(_) | Action::Discard => {}
+    }
+    if action.reboots() {
+        (machine.has_unused_disk_space, machine.has_pending_installation) = (false, false);
+        if machine.is_voter() || !machine.is_control_plane() {
+            return_to_service(machine);
+        }
+    }
+}
+
+fn return_to_service(machine: &mut Machine) {
+    (machine.is_ready, machine.is_drained, machine.is_unhealthy) = (true, false, false);
+    machine.etcd = machine.etcd.map(|_| Etcd::Voter);
+}
+
+fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) -> Option<Machine> {
+    let (node, pool) = (&new.node, spec.pool_of(&new.node)?);
+    let components = Component::ALL.into_iter().filter(|component| node.is_control_plane() || *component == Component::Kubelet);
+    Some(Machine {
+        id: MachineId(format!("{node} of step {number}")),
+        node: node.clone(),
+        zone: new.zone.clone(),
+        machine_type: pool.machine_type.clone(),
+        generation: pool.generation(node.index),
+        has_current_secrets: new.trust.has_new_keys(),
+        power: Power::Silent,
+        is_ready: false,
+        is_unhealthy: false,
+        is_drained: false,
+        is_verified: false,
+        etcd: node.is_control_plane().then_some(Etcd::Joining),
+        talos: spec.talos.clone(),
+        has_other_extensions: false,
+        has_pending_installation: false,
+        components: components.map(|component| (component, kubernetes.clone())).collect(),
+        config: ConfigChange::None,
+        accepts_config: true,
+        trust: new.trust,
+        issuer: Issuer::Current,
+        needs_initialization: false,
+        disk: Disk::Current,
+        has_unused_disk_space: false,
+        has_other_labels: false,
+        is_target: false,
+    })
+}

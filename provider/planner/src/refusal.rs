@@ -1,0 +1,33 @@
+//! Why a cluster cannot reach its spec.
+
+use semver::Version;
+
+use crate::spec::{NodeName, PoolName};
+
+/// A reason to take no further step.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Refusal {
+    /// Too few machines of etcd's members exist. Only a restore helps.
+    LostQuorum {
+        /// Number of members that have a machine.
+        existing: usize,
+        /// Number of members.
+        members: usize,
+    },
+    /// The change needs these nodes, which are unhealthy and are not replaced.
+    Unhealthy(Vec<NodeName>),
+    /// etcd has no quorum without this node, although all members are healthy.
+    NeededForQuorum(NodeName),
+    /// This cloud deletes a machine before it creates the next one, and the node has the only copy of etcd's data.
+    OnlyMember(NodeName),
+    /// No zone can have the nodes of this pool.
+    NoZone(PoolName),
+    /// The node runs this version of Kubernetes, from which the specified one cannot be reached.
+    KubernetesSkew(NodeName, Version),
+    /// The node runs this version of Talos, from which the specified one cannot be reached.
+    TalosSkew(NodeName, Version),
+    /// A rotation of the CAs would replace nodes that an upgrade has just changed.
+    RotationWithUpgrade,
+    /// The steps do not end. This is a bug.
+    Endless,
+}

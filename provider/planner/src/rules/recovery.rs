@@ -1,0 +1,87 @@
+//! Machines that are stopped, new, or left in the middle of a change.
+
+use std::ops::ControlFlow::Continue;
+
+use super::guards::Rule;
+use super::settings::{configure_machines, needs_initialization};
+use crate::observation::{ConfigChange, Etcd, Issuer, Machine, Power};
+use crate::step::Action;
+use crate::view::View;
+
+pub(super) fn start(view: &View<'_>) -> Rule {
+    view.together(Action::Start, view.staying().filter(|machine| machine.power == Power::Stopped))
+}
+
+/// Gives broken control-plane nodes the specified config, which may be what etcd or the API needs to come back.
+pub(super) fn repair_control_plane(view: &View<'_>) -> Rule {
+    let is_broken = |machine: &&Machine| {
+        let is_down = !machine.is_healthy_voter() || !view.observed.api_responds;
+        machine.is_control_plane() && machine.responds() && !machine.is_verified && is_down && can_configure(view, machine)
+    };
+    configure_machines(view, view.staying().filter(is_broken))?;
+    if view.observed.has_quorum() {
+        return Continue(());
+    }
+    configure_machines(view, view.all().filter(is_broken).filter(|machine| machine.is_voter()))
+}
+
+/// Waits for enough members. Those that go count only if the others are too few.
+pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
+    if view.observed.has_quorum() {
+        return Continue(());
+    }
+    let is_usable = |machine: &&Machine| machine.is_voter() && !machine.is_dead();
+    let responding: Vec<&Machine> = view.all().filter(is_usable).filter(|machine| machine.responds()).collect();
+    let expected: Vec<&Machine> = view.staying().filter(is_usable).filter(|machine| !machine.responds()).collect();
+    let half = view.observed.voters() / 2;
+    if responding.len() > half {
+        view.together(Action::Verify, responding.iter().copied().filter(|machine| !machine.is_healthy_voter()))?;
+    }
+    if responding.len() + expected.len() > half {
+        view.contact(&expected)?;
+    }
+    view.wait_for(view.all().filter(|machine| machine.is_voter() && !machine.responds()))
+}
+
+pub(super) fn verify_control_plane(view: &View<'_>) -> Rule {
+    let staying = || view.staying().filter(|machine| machine.is_control_plane());
+    // etcd accepts no member while another one is down.
+    if staying().any(|machine| !machine.is_voter()) {
+        view.wait_for_voters()?;
+    }
+    view.roll(Action::RejoinEtcd, staying().filter(|machine| machine.etcd == Some(Etcd::Stranded)))?;
+    verify(view, staying())
+}
+
+pub(super) fn verify_workers(view: &View<'_>) -> Rule {
+    verify(view, view.staying().filter(|machine| !machine.is_control_plane()))
+}
+
+/// Machines that already have the specified config come first. If it breaks them, no other machine gets it.
+fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> Rule {
+    let is_unfinished = |machine: &&Machine| {
+        !machine.is_verified || machine.etcd == Some(Etcd::Joining) || (machine.is_drained && !view.needs_reboot(machine))
+    };
+    let unfinished: Vec<&Machine> = machines.filter(is_unfinished).filter(|machine| !machine.is_dead()).collect();
+    view.contact(&unfinished)?;
+    let (outdated, current): (Vec<_>, Vec<_>) = unfinished.into_iter().partition(|machine| can_configure(view, machine));
+    view.together(Action::Verify, current)?;
+    configure_machines(view, outdated.into_iter())
+}
+
+/// Returns whether a machine needs the specified config, and can get it before its turn.
+fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
+    // A worker that serves is not broken, and a reboot has to wait for full redundancy.
+    let is_relied_on = match machine.etcd {
+        None => machine.serves(),
+        Some(_) => {
+            let (healthy, voters) = (view.observed.healthy_voters(), view.observed.voters());
+            machine.is_healthy_voter() && voters > 1 && healthy - 1 <= voters / 2
+        }
+    };
+    machine.config != ConfigChange::None
+        && machine.accepts_config
+        && machine.issuer == Issuer::Current
+        && !(machine.pending_change().may_reboot() && is_relied_on)
+        && !needs_initialization(view)
+}

@@ -1,0 +1,54 @@
+//! Changes in place other than versions: machine configs, CAs, token issuers, disks and labels.
+
+use std::ops::ControlFlow::Continue;
+
+use super::guards::Rule;
+use crate::observation::{ConfigChange, Disk, Issuer, Machine, Task, Trust};
+use crate::rotation::Rotation;
+use crate::step::Action;
+use crate::view::View;
+
+/// All API servers accept the new issuer before one uses it. Otherwise, they would refuse each other's tokens and cut off the CNI
+/// (kubernetes/kops#13818).
+pub(super) fn enable_integration(view: &View<'_>) -> Rule {
+    for issuer in [Issuer::Accepted, Issuer::Current] {
+        view.roll(Action::SetIssuer(issuer), view.all().filter(|machine| machine.issuer < issuer))?;
+    }
+    if needs_initialization(view) { view.once(Task::InitializeNodes) } else { Continue(()) }
+}
+
+/// Returns whether nodes lack what the cloud controller manager finds them by. Until then, no machine config may start it.
+pub(super) fn needs_initialization(view: &View<'_>) -> bool {
+    !view.has_completed(Task::InitializeNodes) && view.all().any(|machine| machine.needs_initialization)
+}
+
+pub(super) fn set_trust(view: &View<'_>) -> Rule {
+    let differs = |machine: &&Machine| machine.trust != view.trust_of(machine);
+    view.roll(Action::SetTrust, view.all().filter(|machine| machine.is_control_plane()).filter(differs))?;
+    view.roll(Action::SetTrust, view.staying().filter(differs))?;
+    // Until it goes, a worker has to stay in the cluster.
+    view.roll(Action::SetTrust, view.all().filter(|machine| machine.trust == Trust::Old && machine.responds()))?;
+    if matches!(view.rotation, Rotation::ReplacingWorkers | Rotation::Dropping) {
+        view.once(Task::RestartPods)
+    } else {
+        Continue(())
+    }
+}
+
+pub(super) fn change_disks(view: &View<'_>) -> Rule {
+    view.roll(Action::ChangeDisk, view.staying().filter(|machine| machine.disk != Disk::Current))
+}
+
+pub(super) fn configure(view: &View<'_>) -> Rule {
+    // Nothing says that a change concerns a dead node whose config is unknown.
+    configure_machines(view, view.staying().filter(|machine| !machine.is_dead() || machine.config != ConfigChange::Unknown))?;
+    view.together(Action::Label, view.staying().filter(|machine| machine.has_other_labels))
+}
+
+/// Configures the first of these machines that needs it, and the others of its pool that need the same.
+pub(super) fn configure_machines<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> Rule {
+    let outdated: Vec<&Machine> = machines.filter(|machine| machine.pending_change() != ConfigChange::None).collect();
+    let first = outdated.iter().min_by_key(|machine| (&machine.node.pool, machine.is_healthy_voter(), machine.serves()));
+    let Some(change) = first.map(|machine| machine.pending_change()) else { return Continue(()) };
+    view.roll(Action::Configure(change), outdated.into_iter().filter(|machine| machine.pending_change() == change))
+}

@@ -1,0 +1,162 @@
+//! The steps that change a cluster. Each can be interrupted at any point: the next observation shows what is left.
+
+use std::collections::BTreeMap;
+
+use semver::Version;
+
+use crate::observation::{Component, ConfigChange, Issuer, Machine, MachineId, Task, Trust};
+use crate::spec::NodeName;
+
+/// A step. The next one begins when it is complete.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Step {
+    /// Creates machines, all at once.
+    Create {
+        /// The nodes.
+        nodes: Vec<NewNode>,
+        /// The version of Kubernetes that they start with.
+        kubernetes: Version,
+    },
+    /// Does the same to several machines, in this order. If the action disrupts workers, the step ends early as soon as another
+    /// node is no longer ready.
+    Nodes {
+        /// What happens to each.
+        action: Action,
+        /// The machines.
+        targets: Vec<Target>,
+        /// For how many of them it may run at the same time.
+        at_once: usize,
+    },
+    /// Removes the etcd members that have no machine.
+    RemoveLostMembers,
+    /// Makes these the cluster's targets of the ingress load balancer, besides the nodes of groups.
+    SetTargets(Vec<MachineId>),
+    /// Creates or updates the groups of a pool. If they grow, waits for their nodes.
+    ApplyGroups {
+        /// Name of the pool.
+        pool: String,
+        /// The least number of nodes in each zone.
+        sizes: BTreeMap<String, u32>,
+        /// The CAs of new nodes.
+        trust: Trust,
+    },
+    /// Replaces the outdated nodes of a pool's groups, new ones first. Drains and deletes surplus and detached ones.
+    RollGroups {
+        /// Name of the pool.
+        pool: String,
+        /// The CAs of new nodes.
+        trust: Trust,
+    },
+    /// Drains and deletes groups of a pool, and its detached machines.
+    RemoveGroups {
+        /// Name of the pool.
+        pool: String,
+        /// The zones of the groups.
+        zones: Vec<String>,
+    },
+    /// A step for the whole cluster.
+    Task(Task),
+}
+
+/// A machine to create.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct NewNode {
+    /// The node that it becomes.
+    pub node: NodeName,
+    /// Zone.
+    pub zone: String,
+    /// The existing machine of this node.
+    pub replaces: Option<MachineId>,
+    /// Its CAs.
+    pub trust: Trust,
+}
+
+/// An existing machine in a step.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Target {
+    /// Its node.
+    pub node: NodeName,
+    /// The cloud's ID.
+    pub id: MachineId,
+    /// The CAs of the machine config or the user data that it gets.
+    pub trust: Trust,
+}
+
+/// What happens to a machine. A reboot includes the drain before it, and ends when the node serves again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Action {
+    /// Starts it.
+    Start,
+    /// Waits for its Talos API.
+    Contact,
+    /// Waits until it is healthy and, in the control plane, votes. Then labels and uncordons it.
+    Verify,
+    /// Gives it the specified machine config, but keeps the versions of its components.
+    Configure(ConfigChange),
+    /// Gives a component the specified version and settings, without a reboot.
+    SetVersion(Component),
+    /// Changes its CAs, without a reboot.
+    SetTrust,
+    /// Restarts its API server with other issuers.
+    SetIssuer(Issuer),
+    /// Sets the labels that only the Kubernetes API can set.
+    Label,
+    /// Changes its root disk, without a reboot.
+    ChangeDisk,
+    /// Installs the specified version of Talos and extensions, and reboots it.
+    UpgradeTalos,
+    /// Installs what it runs for its next boot.
+    KeepInstallation,
+    /// Reboots it as a new machine on the same disks, with the specified image and user data.
+    Rebuild,
+    /// Reboots it without its etcd data, so that it joins again.
+    RejoinEtcd,
+    /// Drains it, takes it out of the load balancers and of etcd, terminates it, and deletes its Node object.
+    Remove(Removal),
+    /// Terminates it. Only in a cluster that has never been in service.
+    Discard,
+}
+
+/// Why a machine is removed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Removal {
+    /// The spec does not have its node.
+    Surplus,
+    /// Its node has a better machine.
+    Replaced,
+    /// It differs from the spec, and has to go before its replacement can come.
+    Outdated,
+    /// It cannot recover. Its replacement follows.
+    Unhealthy,
+}
+
+impl Action {
+    /// Returns whether the node goes down and comes back.
+    pub fn reboots(self) -> bool {
+        match self {
+            Self::Configure(change) => change.may_reboot(),
+            action => matches!(action, Self::UpgradeTalos | Self::Rebuild | Self::RejoinEtcd),
+        }
+    }
+
+    /// Returns whether the machine is deleted with its disks.
+    pub fn deletes(self) -> bool {
+        matches!(self, Self::Remove(_) | Self::Discard)
+    }
+}
+
+impl Target {
+    pub(crate) fn new(machine: &Machine, trust: Trust) -> Self {
+        Self { node: machine.node.clone(), id: machine.id.clone(), trust }
+    }
+}
+
+impl Step {
+    /// Returns as how many steps it counts in progress lines: one for each node, unless all go at once.
+    pub fn weight(&self) -> usize {
+        match self {
+            Self::Nodes { targets, at_once, .. } if *at_once < targets.len() => targets.len(),
+            _ => 1,
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! What remains wrong or risky after all steps.
+
+use semver::Version;
+
+use crate::spec::NodeName;
+
+/// A difference from the spec that no step removes, or a risk of the result.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Warning {
+    /// The node is unhealthy, and stays.
+    NotRepaired(NoRepair, NodeName),
+    /// The node is down, but not yet for long enough to be replaced.
+    Down(NodeName),
+    /// The node keeps this version of Talos, because nodes are not downgraded.
+    NewerTalos(NodeName, Version),
+    /// This zone has the majority of etcd's members, although the control plane could use others.
+    MajorityInZone(String),
+    /// This zone loses its last worker, so its volumes cannot be used.
+    ZoneWithoutWorkers(String),
+    /// The cluster loses its last worker.
+    NoWorkers,
+}
+
+/// Why an unhealthy node is not replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum NoRepair {
+    /// It has the only copy of etcd's data.
+    OnlyMember,
+    /// Other control-plane nodes are unhealthy or missing too.
+    ControlPlane,
+    /// More nodes of its pool are unhealthy than `max_unavailable`.
+    Pool,
+    /// So many other nodes are unhealthy that the cause is probably not the machine.
+    Cluster,
+}
