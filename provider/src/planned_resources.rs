@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use clouds::{ResourceKind, Topology};
+use clouds::{CloudRegion, ResourceKind, Topology};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, path};
 
@@ -23,6 +23,8 @@ struct Resources {
     /// Ownership IDs in the state.
     state: BTreeSet<String>,
     created: BTreeSet<(ResourceKind, String)>,
+    /// IDs of clusters by the `cloud_cluster_id` that they get.
+    cloud_ids: BTreeMap<(CloudRegion, String), String>,
     networks: BTreeMap<RegionId, Ipv4Net>,
     /// Networks that regions use but do not create.
     existing_networks: BTreeMap<RegionId, Ipv4Net>,
@@ -31,8 +33,8 @@ struct Resources {
     zones: BTreeMap<RegionId, Vec<String>>,
     /// Topology, and whether there are subnets for public load balancers.
     topologies: BTreeMap<RegionId, (Topology, bool)>,
-    /// `ingress` by region and cluster name.
-    ingress: BTreeMap<(RegionId, String), bool>,
+    /// The regions with a cluster that has `ingress = true`.
+    ingress: BTreeSet<RegionId>,
 }
 
 impl PlannedResources {
@@ -59,6 +61,12 @@ impl PlannedResources {
         Err(Diagnostic::error(format!("Two `{resource}` resources have the ID `{id}`"))
             .detail("Change the `name` of one of them.")
             .at(path!("name")))
+    }
+
+    /// Adds the `cloud_cluster_id` that a cluster gets. Returns the ID of the other cluster that gets it, if there is one.
+    pub(crate) fn add_cloud_id(&self, cloud_region: &CloudRegion, cloud_id: &str, cluster_id: &str) -> Option<String> {
+        let other = self.lock().cloud_ids.insert((cloud_region.clone(), cloud_id.to_owned()), cluster_id.to_owned());
+        other.filter(|other| other != cluster_id)
     }
 
     /// Adds the network of a region. Returns the planned region in the same cloud region that it overlaps, if there is one.
@@ -112,19 +120,14 @@ impl PlannedResources {
         self.lock().topologies.get(region).copied()
     }
 
-    /// Adds the `ingress` attribute of a cluster. Returns the other cluster of the region with `ingress = true`, if there is one.
-    pub(crate) fn add_ingress(&self, region: &RegionId, cluster: &str, enabled: bool) -> Option<String> {
-        let ingress = &mut self.lock().ingress;
-        ingress.insert((region.clone(), cluster.to_owned()), enabled);
-        let conflicts = |((other_region, other_cluster), other_enabled): &(&(RegionId, String), &bool)| {
-            enabled && **other_enabled && other_region == region && other_cluster != cluster
-        };
-        ingress.iter().find(conflicts).map(|((_, other_cluster), _)| other_cluster.clone())
+    /// Adds that a cluster of a region has `ingress = true`.
+    pub(crate) fn add_ingress(&self, region: &RegionId) {
+        self.lock().ingress.insert(region.clone());
     }
 
-    /// Returns whether the run sets `ingress = false` on a cluster.
-    pub(crate) fn disables_ingress(&self, region: &RegionId, cluster: &str) -> bool {
-        self.lock().ingress.get(&(region.clone(), cluster.to_owned())) == Some(&false)
+    /// Returns whether the run has planned or applies such a cluster.
+    pub(crate) fn has_ingress(&self, region: &RegionId) -> bool {
+        self.lock().ingress.contains(region)
     }
 }
 

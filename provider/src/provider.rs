@@ -82,6 +82,7 @@ pub(crate) struct Inferadb {
 
 impl tf_provider::Provider for Inferadb {
     const NAME: &'static str = "inferadb";
+    const DESTROYS_DESPITE_ERRORS: bool = true;
     const ISSUES_URL: Option<&'static str> = Some("https://github.com/inferadb/deploy/issues");
     const USAGE: Option<&'static str> = Some("To get credentials for a cluster, run the program with `--help`.");
     // These are prefixes: `clouds` includes the crate of each cloud.

@@ -18,6 +18,7 @@ mod evictions;
 mod managed_fields;
 mod objects;
 mod patch;
+mod pod_cidrs;
 mod request;
 mod selector;
 mod server;

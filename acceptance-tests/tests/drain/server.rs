@@ -41,6 +41,7 @@ impl Server {
         for number in 1.. {
             let address = Ipv4Addr::new(127, 62, 0, number);
             let identity = ServingIdentity {
+                accepted_cas: Vec::new(),
                 ca_certificate_pem: SECRETS.kubernetes_ca().to_owned(),
                 ca_key_pem: secrets["kubernetes"]["key"].as_str().unwrap().to_owned(),
                 names: vec![address.to_string()],

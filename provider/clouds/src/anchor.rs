@@ -76,6 +76,11 @@ impl AnchorResource {
         self.tags.get(tags::PROTECTED).map(String::as_str) == Some("true")
     }
 
+    /// Returns whether [`AnchorTag::Restoring`] is set.
+    pub fn is_restoring(&self) -> bool {
+        self.tags.get(tags::COMPLETION).map(String::as_str) == Some(tags::RESTORING)
+    }
+
     /// Returns whether the anchor has this ownership ID.
     pub fn is_owned_by(&self, ownership_id: &str) -> bool {
         self.ownership_id.as_ref().is_some_and(|id| id.0 == ownership_id)
@@ -102,6 +107,8 @@ pub enum AnchorTag {
     Owner(OwnershipId),
     /// Records that the resource was created completely.
     Finished,
+    /// Records whether an unfinished cluster has the secrets of a snapshot. [`AnchorTag::Finished`] ends that.
+    Restoring(bool),
     /// Sets or removes the deletion protection.
     Protected(bool),
 }

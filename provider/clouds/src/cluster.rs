@@ -30,6 +30,14 @@ pub trait ClusterApi: Send + Sync {
     /// If the cloud drains removed targets, waits for that: the caller may terminate those machines next.
     async fn set_targets(&self, target_group_ids: &[String], machine_ids: &[String]) -> Result<()>;
 
+    /// Registers `targets`, and deregisters the other machines of `own`. All other targets stay, so several clusters can share
+    /// the target groups and call this at the same time. Waits for drains like [`ClusterApi::set_targets`].
+    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()>;
+
+    /// Returns the machines that are registered in all of these target groups and are not draining, by ID. Includes those of
+    /// groups and of other clusters. Never cached.
+    async fn targets(&self, target_group_ids: &[String]) -> Result<BTreeMap<String, TargetHealth>>;
+
     /// Returns the IDs of the machines that the load balancer finds healthy. Empty on clouds without health checks.
     async fn healthy_targets(&self, target_group_id: &str) -> Result<Vec<String>> {
         let _ = target_group_id;
@@ -48,6 +56,15 @@ pub trait ClusterApi: Send + Sync {
 
     /// Allows or denies traffic from the region's ingress load balancer to the nodes.
     async fn allow_ingress(&self, cluster: &ClusterState, region: &RegionState, allow: bool) -> Result<()>;
+}
+
+/// Whether a load balancer sends traffic to a registered machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TargetHealth {
+    /// It passes the health checks of all target groups. On a cloud that reports none, it runs.
+    Healthy,
+    /// It is stopped, fails a health check, or has not passed one yet.
+    Unhealthy,
 }
 
 /// Desired state of a cluster, without its machines.
@@ -94,6 +111,8 @@ pub struct ClusterState {
     pub kubernetes_api_allowed_cidrs: Vec<Ipv4Net>,
     /// CIDR blocks allowed to reach the Talos API (port 50000), sorted.
     pub talos_api_allowed_cidrs: Vec<Ipv4Net>,
+    /// Whether the region's ingress load balancer can reach the nodes. Always true on clouds without a firewall.
+    pub allows_ingress: bool,
     /// Issuer of the service-account tokens, if pods can assume roles.
     pub token_issuer: Option<TokenIssuer>,
     /// What lets the cluster's controllers use the cloud.

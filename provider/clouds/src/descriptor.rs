@@ -26,6 +26,8 @@ pub struct Descriptor {
     pub machine_type_aliases: &'static [Alias],
     /// Which features the cloud supports.
     pub capabilities: Capabilities,
+    /// Returns the shell command that lists the objects in a folder of a bucket, for messages.
+    pub list_command: fn(bucket: &str, folder: &str) -> String,
     /// Limits on the user's tags. `None` if there are none.
     pub tag_rules: Option<TagRules>,
     /// Format of account IDs.
@@ -86,8 +88,8 @@ pub struct Capabilities {
     pub firewall: Support,
     /// Backup stores with TLS, encryption, versioning, lifecycle rules and replicas.
     pub durable_backups: Support,
-    /// Buckets that encrypt objects with a key of the user, for snapshots of etcd.
-    pub etcd_snapshots: Support,
+    /// Buckets that belong to an account, and encrypt objects with a key of the user.
+    pub bucket_security: Support,
     /// Regions in networks that the provider has not created.
     pub existing_networks: Support,
     /// Regions whose machines have no public addresses.
@@ -340,8 +342,8 @@ mod tests {
             assert!(rules.check(key, "x").is_err(), "{key}");
         }
         assert!(rules.check("long", &"x".repeat(257)).is_err());
-        assert_eq!(rules.check_count(35), Ok(()));
-        assert!(rules.check_count(36).unwrap_err().contains("36 tags"));
+        assert_eq!(rules.check_count(33), Ok(()));
+        assert!(rules.check_count(34).unwrap_err().contains("34 tags"));
     }
 
     #[test]

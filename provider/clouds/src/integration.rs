@@ -14,6 +14,12 @@ pub trait IntegrationApi: Send + Sync {
         Err(Error::Unsupported { feature: "cloud integration".to_owned(), message: "this cloud has no controllers".to_owned() })
     }
 
+    /// Fails if another cluster has the ID by which controllers would know the cluster with this name.
+    async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
+        let _ = (scope, name);
+        Ok(())
+    }
+
     /// Lists the volumes that the controllers of a cluster have created, also after the cluster was deleted.
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {
         let _ = cluster_id;

@@ -34,9 +34,10 @@ mod token_issuer;
 pub use anchor::{AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members};
 pub use apply_context::{ApplyContext, Progress, StateObserver};
 pub use backup::{BackupApi, BackupSpec, BackupState, ReplicaSpec, ReplicaState};
+pub use bytes::Bytes;
 pub use cloud::Cloud;
 pub use cloud_region::{CloudRegion, ProviderType};
-pub use cluster::{ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy};
+pub use cluster::{ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth};
 pub use descriptor::{
     AccountIdFormat, Alias, ArchiveClass, Capabilities, DEFAULT_DISK_TYPE, DISK_TYPES, Descriptor, FirewallLimits,
     HealthCheckLimits, IngressLimits, Support, TagRules, TalosInstaller,

@@ -59,7 +59,7 @@ pub trait MachineApi: Send + Sync {
     /// returns that machine instead.
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine>;
 
-    /// Recreates a machine from another image. It keeps its disks and addresses, but may get a new ID.
+    /// Recreates a machine with another image or user data. It keeps its disks and addresses, but may get a new ID.
     ///
     /// Only for clouds whose machines cannot upgrade Talos in place.
     async fn rebuild_machine(&self, cluster: &ClusterRef, machine_id: &str, spec: &MachineSpec) -> Result<Machine> {

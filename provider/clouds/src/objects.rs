@@ -23,14 +23,17 @@ pub trait Bucket: Send + Sync {
     /// Returns the cloud's region of the bucket.
     fn region(&self) -> &str;
 
+    /// Returns whether secrets need a key of the user to be safe here. If not, the bucket accepts none.
+    fn needs_encryption_key(&self) -> bool;
+
     /// Returns the user's key with which the bucket encrypts objects by default. `None` if it uses one of the cloud.
     fn encryption_key(&self) -> Option<&str>;
 
     /// Creates or replaces an object.
-    async fn put(&self, key: &str, content: &[u8], encryption_key: &str) -> Result<()>;
+    async fn put(&self, key: &str, content: &[u8], encryption_key: Option<&str>) -> Result<()>;
 
     /// Starts to upload an object. It exists when [`Upload::complete`] has returned.
-    async fn upload(&self, key: &str, encryption_key: &str) -> Result<Box<dyn Upload>>;
+    async fn upload(&self, key: &str, encryption_key: Option<&str>) -> Result<Box<dyn Upload>>;
 
     /// Deletes uploads that were never completed.
     async fn abort_uploads(&self, prefix: &str) -> Result<()>;

@@ -19,7 +19,7 @@ pub const KIND: &str = "inferadb.com/kind";
 pub const NAME: &str = "inferadb.com/name";
 /// Ownership ID. On anchors.
 pub const OWNERSHIP_ID: &str = "inferadb.com/claim";
-/// Whether the resource was created completely: [`FINISHED`] or [`UNFINISHED`]. On anchors.
+/// Whether the resource was created completely: [`FINISHED`], [`UNFINISHED`] or [`RESTORING`]. On anchors.
 pub const COMPLETION: &str = "inferadb.com/state";
 /// Whether the resource must not be deleted. On anchors.
 pub const PROTECTED: &str = "inferadb.com/deletion-protection";
@@ -41,6 +41,8 @@ pub const REPLACES: &str = "inferadb.com/replaces";
 pub const FINISHED: &str = "finished";
 /// Value of [`COMPLETION`] until then.
 pub const UNFINISHED: &str = "unfinished";
+/// Value of [`COMPLETION`] for an unfinished cluster that has the secrets of a snapshot.
+pub const RESTORING: &str = "restoring";
 
 /// Returns the value of [`KIND`].
 pub const fn kind_name(kind: ResourceKind) -> &'static str {

@@ -28,6 +28,8 @@ pub struct RequestContext<P> {
     pub(crate) stop: CancellationToken,
     /// The type with the provider's prefix, for messages.
     pub(crate) type_name: String,
+    /// [`Provider::DESTROYS_DESPITE_ERRORS`](crate::Provider::DESTROYS_DESPITE_ERRORS).
+    pub(crate) destroys_despite_errors: bool,
 }
 
 /// A request to plan a change. `config` is null to plan a destroy.

@@ -21,6 +21,13 @@ pub trait Provider: Send + Sync + 'static {
     const LOG_TARGETS: &'static [&'static str] = &[];
     /// Crates or modules that log nothing, for example because they log errors that the provider handles.
     const MUTED_LOG_TARGETS: &'static [&'static str] = &[];
+    /// Whether `terraform destroy` succeeds although the configuration has errors.
+    ///
+    /// Terraform first creates a normal plan and discards it, but stops if that has an error. With `true`, the errors of
+    /// resources in that plan, and those of opening ephemeral resources, become warnings. To recognize a destroy, the provider
+    /// reads the command line of its parent process. With `--debug`, set `TF_CLI_ARGS=-destroy` in the provider's environment
+    /// instead.
+    const DESTROYS_DESPITE_ERRORS: bool = false;
 
     /// The `provider` block.
     type Config: Model;

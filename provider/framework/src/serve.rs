@@ -38,11 +38,6 @@ const WINDOW_SIZE: u32 = 4 << 20;
 /// Terraform starts the process. If a user starts it, it prints instructions and fails. With `--debug=ADDRESS`, it prints the
 /// value of `TF_REATTACH_PROVIDERS`, which connects Terraform to this process, and runs until it is interrupted. `ADDRESS` is the
 /// provider's full source address. `--debug` alone stands for `registry.terraform.io/NAME/NAME`.
-///
-/// `terraform destroy` and `-replace` first create a normal plan and discard it, so the provider reports that plan's errors as
-/// warnings. With `-replace`, this applies only to in-place updates. The provider detects these commands from Terraform's command
-/// line. A provider started with `--debug` cannot read it, so the errors stay errors, unless you set `TF_CLI_ARGS=-destroy` or
-/// `TF_CLI_ARGS=-replace=TYPE.NAME` in the provider's environment.
 pub async fn serve<P: Provider>(provider: P) -> ExitCode {
     logs::install(P::NAME, P::LOG_TARGETS, P::MUTED_LOG_TARGETS);
     panics::install_hook();

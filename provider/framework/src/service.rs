@@ -79,7 +79,12 @@ impl<P: Provider> Service<P> {
             Diagnostic::error("The provider is not configured")
                 .detail(format!("Terraform requested `{type_name}` before it configured the provider."))
         })?;
-        Ok(RequestContext { provider_data, stop: lock(&self.stop).clone(), type_name: type_name.to_owned() })
+        Ok(RequestContext {
+            provider_data,
+            stop: lock(&self.stop).clone(),
+            type_name: type_name.to_owned(),
+            destroys_despite_errors: P::DESTROYS_DESPITE_ERRORS,
+        })
     }
 
     /// In debug mode, replaces a cancelled `stop`, so that a Terraform command does not inherit the interrupt of the previous

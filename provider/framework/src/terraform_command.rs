@@ -1,9 +1,7 @@
 //! Finds out which command Terraform runs.
 //!
-//! Before `terraform destroy` plans the destroy, it validates and plans every resource as usual. `-replace` likewise plans an
-//! update first. Terraform discards these plans, but an error in one of them still fails the command. The crate therefore turns
-//! such errors into warnings. Terraform's requests do not name the command, so this module reads the command line of the parent
-//! process.
+//! For [`Provider::DESTROYS_DESPITE_ERRORS`](crate::Provider::DESTROYS_DESPITE_ERRORS). Terraform's requests do not name the
+//! command, so this module reads the command line of the parent process.
 
 use std::env;
 use std::fs;
@@ -13,11 +11,6 @@ use std::process::Command;
 /// Returns whether the command is `terraform destroy`, or has the option `-destroy`. False if the command line cannot be read.
 pub(crate) fn is_destroy() -> bool {
     requests_destroy(&arguments())
-}
-
-/// Returns whether the command has the option `-replace` for a resource of this type. False if the command line cannot be read.
-pub(crate) fn is_replacement_of(type_name: &str) -> bool {
-    requests_replacement(&arguments(), type_name)
 }
 
 /// Returns the command and options of Terraform, including those in the environment.
@@ -54,51 +47,20 @@ fn requests_destroy(arguments: &[String]) -> bool {
     command(arguments) == Some("destroy") || arguments.iter().any(is_option)
 }
 
-fn requests_replacement(arguments: &[String], type_name: &str) -> bool {
-    arguments.iter().enumerate().any(|(index, argument)| {
-        let address = match argument.split_once('=') {
-            Some(("-replace" | "--replace", address)) => Some(address),
-            None if argument == "-replace" || argument == "--replace" => arguments.get(index + 1).map(String::as_str),
-            _ => None,
-        };
-        address.is_some_and(|address| has_type(address, type_name))
-    })
-}
-
-/// Returns whether an address such as `module.m["x"].TYPE.NAME[0]` has this type.
-fn has_type(address: &str, type_name: &str) -> bool {
-    // Arguments from the environment still have their quotes.
-    let address = address.trim_matches(['\'', '"']);
-    let without_keys: String = address.split(['[', ']']).step_by(2).collect();
-    without_keys.rsplit('.').nth(1) == Some(type_name)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn recognizes_destroys_and_replacements() {
-        for (line, destroys, replaces) in [
-            ("plan -out=tfplan", false, false),
-            ("-chdir=live destroy -auto-approve", true, false),
-            ("plan -destroy", true, false),
-            ("apply --destroy -auto-approve", true, false),
-            ("plan -target=module.destroy", false, false),
-            ("plan -replace=notes_note.a", false, true),
-            ("apply -replace module.m[\"x\"].notes_note.a[0]", false, true),
-            ("plan -replace='notes_note.a[\"b.c\"]'", false, true),
-            ("plan -replace=my_notes_note.a", false, false),
-            ("plan -replace=module.notes_note.notes_other.a", false, false),
-            ("plan -target=notes_note.a -replace=notes_other.a", false, false),
-            ("plan -replace=notes_other.a -target=notes_note.a", false, false),
+    fn recognizes_destroys() {
+        for (line, destroys) in [
+            ("plan -out=tfplan", false),
+            ("-chdir=live destroy -auto-approve", true),
+            ("plan -destroy", true),
+            ("apply --destroy -auto-approve", true),
+            ("plan -target=module.destroy", false),
         ] {
-            let arguments = words(line);
-            assert_eq!(
-                (requests_destroy(&arguments), requests_replacement(&arguments, "notes_note")),
-                (destroys, replaces),
-                "{line}"
-            );
+            assert_eq!(requests_destroy(&words(line)), destroys, "{line}");
         }
     }
 }

@@ -58,6 +58,11 @@ impl Approval {
         approval
     }
 
+    /// Approves nothing after a refusal. The apply is refused too while these machines are unhealthy.
+    pub fn of_refusal(unhealthy: impl Iterator<Item = MachineId>) -> Self {
+        Self { unhealthy: unhealthy.collect(), ..Self::default() }
+    }
+
     /// Leaves the repair of machines that have become unhealthy since the plan to the next one.
     pub fn defer_repairs(&self, observed: &mut Observation) {
         for machine in &mut observed.machines {

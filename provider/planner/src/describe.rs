@@ -164,7 +164,7 @@ impl<'a> Writer<'a> {
                 &format!("Drain and delete {} of pool {pool}, and its groups in {}", count(nodes), zones.join(", "))
             }
             Step::Task(Task::RestartPods) => {
-                "Restart the system pods. Other pods cannot use the Kubernetes API until their node is replaced"
+                "Restart system pods, Deployments and DaemonSets. Other pods cannot use the Kubernetes API until they are drained"
             }
             Step::Task(Task::Bootstrap) => "Bootstrap etcd",
             Step::Task(Task::Snapshot) => "Take a snapshot of etcd",
@@ -180,9 +180,8 @@ impl<'a> Writer<'a> {
 impl Line<'_> {
     fn text(&self) -> String {
         let (verb, details) = &self.phrase;
-        let name =
-            |(node, zone): (&&NodeName, &Option<&str>)| zone.map_or_else(|| node.to_string(), |zone| format!("{node} ({zone})"));
-        let mut names: Vec<String> = self.nodes.iter().take(MAX_LISTED).map(name).collect();
+        let name = |node: &NodeName, zone: Option<&str>| zone.map_or_else(|| node.to_string(), |zone| format!("{node} ({zone})"));
+        let mut names: Vec<String> = self.nodes.iter().take(MAX_LISTED).map(|(node, zone)| name(node, *zone)).collect();
         names.extend((self.nodes.len() > MAX_LISTED).then(|| "…".to_owned()));
         let first = match self.nodes.len() {
             0 => verb.clone(),

@@ -51,7 +51,7 @@ pub enum Task {
     PrepareKubernetes,
     /// Updates kube-proxy and the other manifests that depend on the version of Kubernetes.
     UpdateManifests,
-    /// Restarts the pods of `kube-system` and of control-plane nodes that know only the old CA.
+    /// Restarts the system pods and the clients of the Kubernetes API that know only the old CA.
     RestartPods,
     /// Deletes the Node objects, images, templates and snapshots that nothing uses.
     CleanUp,

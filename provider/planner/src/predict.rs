@@ -1,5 +1,7 @@
 //! What a cluster looks like after a step has succeeded.
 
+use std::collections::HashSet;
+
 use semver::Version;
 
 use crate::observation::{Component, ConfigChange, Disk, Etcd, Group, Issuer, Machine, MachineId, Observation, Power};
@@ -30,6 +32,7 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
         }
         Step::RemoveLostMembers => (observed.lost_voters, observed.lost_learners) = (0, 0),
         Step::SetTargets(targets) => {
+            let targets: HashSet<&MachineId> = targets.iter().collect();
             for machine in &mut observed.machines {
                 machine.is_target = targets.contains(&machine.id);
             }

@@ -31,7 +31,7 @@ pub enum Step {
     RemoveLostMembers,
     /// Makes these the cluster's targets of the ingress load balancer, besides the nodes of groups.
     SetTargets(Vec<MachineId>),
-    /// Creates or updates the groups of a pool. If they grow, waits for their nodes.
+    /// Creates or updates the groups of a pool. If they grow, change or take over from other nodes, waits for theirs.
     ApplyGroups {
         /// Name of the pool.
         pool: String,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use semver::Version;
 
-use crate::observation::{Component, Etcd, Machine, Observation, Phase, Power, Task, Trust};
+use crate::observation::{Component, ConfigChange, Etcd, Machine, Observation, Phase, Power, Task, Trust};
 use crate::rotation::Rotation;
 use crate::spec::{NodeName, Pool, PoolName, Spec};
 use crate::step::Removal;
@@ -34,7 +34,7 @@ impl<'a> View<'a> {
             (is_usable, view.fits(machine), machine.etcd, machine.serves(), machine.power, machine.is_verified)
         };
         let mut sorted: Vec<&Machine> = observed.machines.iter().collect();
-        sorted.sort_by(|a, b| a.node.cmp(&b.node).then_with(|| merit(b).cmp(&merit(a))));
+        sorted.sort_by(|a, b| a.node.cmp(&b.node).then_with(|| merit(b).cmp(&merit(a))).then_with(|| a.id.cmp(&b.id)));
         for (rank, machine) in sorted.chunk_by(|a, b| a.node == b.node).flat_map(|same| same.iter().enumerate()) {
             let fate = match spec.pool_of(&machine.node) {
                 None => Fate::Goes(Removal::Surplus),
@@ -73,6 +73,10 @@ impl<'a> View<'a> {
             // One of two members cannot reboot, but it can leave.
             Some(Etcd::Voter) if !machine.is_verified && machine.config.may_reboot() && self.observed.voters() == 2 => {
                 self.observed.machines.iter().any(|other| other.is_healthy_voter() && other.is_verified)
+            }
+            // It can become one of two members at any moment, or a learner that the reboot strands.
+            Some(Etcd::Joining) if self.observed.phase == Phase::Running && machine.config == ConfigChange::Reboot => {
+                self.observed.voters() == 1 || self.spec.rebuilds_machines
             }
             _ => false,
         }
@@ -135,6 +139,11 @@ impl<'a> View<'a> {
     /// Returns the specified nodes that have no machine.
     pub(crate) fn missing(&self) -> impl Iterator<Item = NodeName> {
         self.spec.nodes().filter(|node| self.machine_of(node).is_none())
+    }
+
+    /// Returns those of them that had one.
+    pub(crate) fn lost(&self) -> impl Iterator<Item = &'a NodeName> {
+        self.observed.former_zones.keys().filter(|node| self.spec.pool_of(node).is_some() && self.machine_of(node).is_none())
     }
 
     pub(crate) fn worker_pools(&self) -> impl Iterator<Item = (&'a PoolName, &'a Pool)> {

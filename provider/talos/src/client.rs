@@ -11,6 +11,7 @@ mod error;
 mod etcd;
 mod identity;
 mod images;
+mod logs;
 mod machine;
 mod manifests;
 mod node;
@@ -29,7 +30,7 @@ pub use machine::{ApplyMode, Service, Timestamp};
 pub use node::Client;
 pub use resource::{EtcdSpec, KubernetesStatus, MachineStatus, Stage, UnmetCondition};
 pub use snapshots::{EtcdSnapshot, SnapshotUpload};
-pub(crate) use static_pods::API_SERVER;
+pub(crate) use static_pods::{API_SERVER, Containers};
 pub use upgrade::InstallerResult;
 
 /// The default port of the Talos API.

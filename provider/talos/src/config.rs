@@ -1,5 +1,6 @@
 //! Talos machine configs: [`generate`] creates them, [`MachineConfig`] holds them.
 
+mod cas;
 mod cni;
 mod components;
 mod contract;

@@ -8,6 +8,7 @@ mod pod_status;
 mod pods;
 mod removals;
 mod removed_apis;
+mod root_ca;
 mod taints;
 mod volumes;
 
@@ -19,4 +20,5 @@ pub use manifests::Applied;
 pub use pod_status::{PodStatus, PodVersions, StaticPod};
 pub use pods::{Eviction, Pod};
 pub(crate) use removals::REMOVALS;
+pub(crate) use root_ca::Replica;
 pub use volumes::ZonalVolume;

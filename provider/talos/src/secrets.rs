@@ -77,7 +77,27 @@ pub struct SecretsBundle {
     pub(crate) os: CertificateAndKey,
 }
 
+/// The certificates of the CAs that a rotation replaces, as PEM.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CaCertificates {
+    /// The CA of the Talos API.
+    pub talos: String,
+    /// The CA of the Kubernetes API.
+    pub kubernetes: String,
+}
+
 impl SecretsBundle {
+    /// Returns the certificates of the Talos and Kubernetes CAs.
+    pub fn ca_certificates(&self) -> CaCertificates {
+        CaCertificates { talos: self.os.crt.clone(), kubernetes: self.kubernetes.crt.clone() }
+    }
+
+    /// Returns the same secrets with new Talos and Kubernetes CAs, like `talosctl rotate-ca`.
+    pub fn with_new_cas(&self) -> Result<Self, SecretsError> {
+        let Self { os, kubernetes, .. } = Self::with_service_account_key(Zeroizing::default())?;
+        Ok(Self { kubernetes, os, ..self.clone() })
+    }
+
     /// Returns the certificate of the Kubernetes CA as PEM.
     pub fn kubernetes_ca(&self) -> &str {
         &self.kubernetes.crt

@@ -222,3 +222,43 @@ fn patches_can_change_registries_and_add_cidr_blocks() {
         assert_eq!(patched("v1.13.9", Role::ControlPlane, patch).err(), None, "{patch}");
     }
 }
+
+#[test]
+fn the_cidr_block_of_the_cluster_stays_first() {
+    let pods = "podSubnets: ['fd00:10:244::/56', 10.200.0.0/16]";
+    for (version, patch) in [
+        ("v1.13.9", format!("cluster: {{ network: {{ {pods} }} }}")),
+        ("v1.14.1", format!("apiVersion: v1alpha1\nkind: KubeNetworkConfig\n{pods}\n")),
+    ] {
+        let error = patched(version, Role::ControlPlane, &patch).err().unwrap_or_default();
+        assert!(error.contains("to the start of the list"), "{patch}: {error:?}");
+    }
+}
+
+#[test]
+fn rotates_cas_and_keeps_those_of_patches() {
+    use base64::Engine;
+
+    let talos = version("v1.14.1");
+    let rotated = BUNDLE.with_new_cas().unwrap();
+    let (old, new) = (BUNDLE.ca_certificates(), rotated.ca_certificates());
+    assert!(old.talos != new.talos && old.kubernetes != new.kubernetes && BUNDLE.fingerprint() != rotated.fingerprint());
+    let own = base64::engine::general_purpose::STANDARD.encode(BUNDLE.with_new_cas().unwrap().ca_certificates().talos);
+    let patch = [Patch::parse(&format!("machine: {{acceptedCAs: [{{crt: {own}}}]}}"), &talos).unwrap()];
+    for contract in (8..=14).map(|minor| format!("v1.{minor}.0")) {
+        for (role, patches) in [(Role::ControlPlane, &[][..]), (Role::Worker, &[]), (Role::Worker, &patch)] {
+            let node = NodeInput { patches, ..NodeInput::new(role) };
+            let original = generate_valid(&contract, &node);
+            assert_eq!((original.issuing_cas(), original.accepted_cas()), (Some(old.clone()), vec![]));
+            let accepting = original.with_cas(&BUNDLE, std::slice::from_ref(&new));
+            let swapped = accepting.with_cas(&rotated, std::slice::from_ref(&old));
+            assert_eq!(validate(&swapped, &talos), []);
+            assert!(!talos::reboot::requires_reboot(&original, &swapped, &version(&contract)));
+            let parsed = MachineConfig::parse(swapped.to_yaml(), &talos).unwrap();
+            assert_eq!((parsed.issuing_cas(), parsed.accepted_cas()), (Some(new.clone()), vec![old.clone()]));
+            assert_eq!(swapped.with_cas(&BUNDLE, &[]).fingerprint(), original.fingerprint());
+            let generated = generate(&rotated, &cluster(&contract), &node).unwrap();
+            assert_eq!(swapped.with_cas(&rotated, &[]).fingerprint(), generated.fingerprint());
+        }
+    }
+}

@@ -1,11 +1,13 @@
 variable "regions" {
-  description = "The region `local`, with the CIDR blocks of its network, pods and services. The Docker host must not use them. `ports` are the host ports of the ingress. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier."
+  description = "The region `local`, with the CIDR blocks of its network, pods and services. The Docker host must not use them. `ports` are the host ports of the ingress. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
   type = map(object({
-    cidr_block    = string
-    pod_cidr      = optional(string, "10.105.0.0/16")
-    service_cidr  = optional(string, "10.205.0.0/16")
-    ports         = optional(map(number))
-    talos_patches = optional(string, "since-v1.14")
+    cidr_block       = string
+    pod_cidr         = optional(string, "10.105.0.0/16")
+    service_cidr     = optional(string, "10.205.0.0/16")
+    ports            = optional(map(number))
+    talos_patches    = optional(string, "since-v1.14")
+    node_generations = optional(map(number))
+    ca_generation    = optional(number)
   }))
 
   validation {

@@ -14,12 +14,14 @@ locals {
     { for name, region in var.regions : name => merge(region, { has_dns_record = true }) },
     {
       for name in keys(terraform_data.drill) : name => merge(var.drill_regions[name], {
-        failover        = "SECONDARY"
-        has_dns_record  = local.drill_is_secondary
-        force_destroy   = true
-        talos_patches   = "since-v1.14"
-        oidc_issuer_url = null
-        restore_from    = null
+        failover         = "SECONDARY"
+        has_dns_record   = local.drill_is_secondary
+        force_destroy    = true
+        talos_patches    = "since-v1.14"
+        oidc_issuer_url  = null
+        node_generations = null
+        ca_generation    = null
+        restore_from     = null
       })
     },
   )

@@ -84,6 +84,9 @@ module "stack" {
   etcd_snapshots = var.etcd_snapshots
   restore_from   = local.region_values[each.key].restore_from
 
+  node_generations = local.region_values[each.key].node_generations
+  ca_generation    = local.region_values[each.key].ca_generation
+
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
   config_patches = [

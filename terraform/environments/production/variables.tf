@@ -5,15 +5,17 @@ variable "allowed_account_ids" {
 }
 
 variable "regions" {
-  description = "Regions to create, by their names in `regions.tf`. The CIDR blocks of networks, pods and services must not overlap with those of any region. `failover` is `PRIMARY` or `SECONDARY`. `force_destroy` deletes volumes, backups, logs, traces and metrics with the region. Apply it before you remove the region. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. `restore_from` is the etcd snapshot from which a new cluster is created."
+  description = "Regions to create, by their names in `regions.tf`. The CIDR blocks of networks, pods and services must not overlap with those of any region. `failover` is `PRIMARY` or `SECONDARY`. `force_destroy` deletes volumes, backups, logs, traces and metrics with the region. Apply it before you remove the region. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. `restore_from` is the etcd snapshot from which a new cluster is created. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
   type = map(object({
-    cidr_block      = string
-    pod_cidr        = string
-    service_cidr    = string
-    failover        = optional(string)
-    force_destroy   = optional(bool, false)
-    talos_patches   = optional(string, "since-v1.14")
-    oidc_issuer_url = optional(string)
+    cidr_block       = string
+    pod_cidr         = string
+    service_cidr     = string
+    failover         = optional(string)
+    force_destroy    = optional(bool, false)
+    talos_patches    = optional(string, "since-v1.14")
+    node_generations = optional(map(number))
+    ca_generation    = optional(number)
+    oidc_issuer_url  = optional(string)
     restore_from = optional(object({
       bucket      = string
       key         = string

@@ -39,6 +39,9 @@ module "stack" {
   fdb_redundancy_mode = var.fdb_redundancy_mode
   backup              = null
 
+  node_generations = var.regions[each.key].node_generations
+  ca_generation    = var.regions[each.key].ca_generation
+
   talos_version      = var.talos_version
   kubernetes_version = var.kubernetes_version
   config_patches = [

@@ -5,13 +5,15 @@ variable "allowed_account_ids" {
 }
 
 variable "regions" {
-  description = "The region, by its name in `regions.tf`, with the CIDR blocks of its network, pods and services. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets."
+  description = "The region, by its name in `regions.tf`, with the CIDR blocks of its network, pods and services. Set `talos_patches` to `until-v1.13` for a cluster that was created with Talos v1.13 or earlier. Set `oidc_issuer_url` if your account blocks public buckets. Raise a number in `node_generations` to replace that node, and `ca_generation` to rotate the CAs."
   type = map(object({
-    cidr_block      = string
-    pod_cidr        = string
-    service_cidr    = string
-    talos_patches   = optional(string, "since-v1.14")
-    oidc_issuer_url = optional(string)
+    cidr_block       = string
+    pod_cidr         = string
+    service_cidr     = string
+    talos_patches    = optional(string, "since-v1.14")
+    node_generations = optional(map(number))
+    ca_generation    = optional(number)
+    oidc_issuer_url  = optional(string)
   }))
 
   validation {

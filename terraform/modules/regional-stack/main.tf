@@ -76,6 +76,9 @@ module "cluster" {
 
   etcd_snapshots = var.etcd_snapshots
   restore_from   = var.restore_from
+
+  node_generations = var.node_generations
+  ca_generation    = var.ca_generation
 }
 
 module "backup" {

@@ -357,6 +357,18 @@ variable "backup" {
 # Snapshots
 ################################################################################
 
+variable "node_generations" {
+  description = "Generations by node name, such as `{ general-0 = 1 }`. Each defaults to 0. Raise a number to replace that node."
+  type        = map(number)
+  default     = null
+}
+
+variable "ca_generation" {
+  description = "Generation of the Talos and Kubernetes CAs. Defaults to 0. Raise it to rotate them, which replaces all nodes and revokes all kubeconfigs and talosconfigs."
+  type        = number
+  default     = null
+}
+
 variable "etcd_snapshots" {
   description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`."
   type = object({

@@ -37,6 +37,9 @@ resource "inferadb_cluster" "this" {
   deletion_protection  = var.deletion_protection
   tags                 = var.tags
 
+  node_generations = var.node_generations
+  ca_generation    = var.ca_generation
+
   control_plane {
     count          = var.control_plane.count
     machine_type   = var.control_plane.machine_type

@@ -23,7 +23,7 @@ variable "region_id" {
 }
 
 variable "ingress" {
-  description = "Whether the region's ingress load balancer forwards to this cluster's workers. Only one cluster per region can set this."
+  description = "Whether the region's ingress load balancer forwards to this cluster's workers. Several clusters of a region can set this."
   type        = bool
   default     = false
 }
@@ -285,6 +285,18 @@ variable "autoscaling_role_arn" {
 ################################################################################
 # Snapshots
 ################################################################################
+
+variable "node_generations" {
+  description = "Generations by node name, such as `{ general-0 = 1 }`. Each defaults to 0. Raise a number to replace that node."
+  type        = map(number)
+  default     = null
+}
+
+variable "ca_generation" {
+  description = "Generation of the Talos and Kubernetes CAs. Defaults to 0. Raise it to rotate them, which replaces all nodes and revokes all kubeconfigs and talosconfigs."
+  type        = number
+  default     = null
+}
 
 variable "etcd_snapshots" {
   description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`."

@@ -13,13 +13,14 @@ pub(super) enum Optional {
     Root,
     Docker,
     HashicorpAws,
+    HashicorpKubernetes,
     Schemas,
 }
 
 impl Optional {
     /// Those that are known before anything is built.
-    pub(super) const OF_THE_MACHINE: [Self; 5] =
-        [Self::Shellcheck, Self::CargoDeny, Self::Root, Self::Docker, Self::HashicorpAws];
+    pub(super) const OF_THE_MACHINE: [Self; 6] =
+        [Self::Shellcheck, Self::CargoDeny, Self::Root, Self::Docker, Self::HashicorpAws, Self::HashicorpKubernetes];
 
     pub(super) fn name(self) -> &'static str {
         match self {
@@ -28,6 +29,7 @@ impl Optional {
             Self::Root => "root",
             Self::Docker => "a Docker engine",
             Self::HashicorpAws => "hashicorp/aws",
+            Self::HashicorpKubernetes => "hashicorp/kubernetes",
             Self::Schemas => "schemas",
         }
     }
@@ -39,6 +41,7 @@ impl Optional {
             Self::Root => Some("as_root"),
             Self::Docker => Some("docker"),
             Self::HashicorpAws => Some("with_hashicorp_aws"),
+            Self::HashicorpKubernetes => Some("with_hashicorp_kubernetes"),
             Self::Schemas => Some("with_schemas"),
         }
     }
@@ -65,6 +68,7 @@ impl Optional {
                 Self::Root.obtain(sh)
             }
             Self::HashicorpAws => Toolbox::new(sh).provide("terraform-provider-aws"),
+            Self::HashicorpKubernetes => Toolbox::new(sh).provide("terraform-provider-kubernetes"),
             Self::Schemas => flux::schemas(sh).map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder)),
         }
     }

@@ -21,8 +21,12 @@ pub(super) enum Source {
     Charts,
     /// Cilium's chart as a machine config patch.
     Cilium,
-    /// `hashicorp/aws`, from `terraform init`.
-    HashicorpAws,
+    /// A provider of HashiCorp, from `terraform init`.
+    Hashicorp {
+        name: &'static str,
+        /// File with the versions to accept.
+        versions: &'static str,
+    },
 }
 
 pub(super) struct Installed {
@@ -71,7 +75,11 @@ const NEXTEST: Source = Source::Cargo { version: "0.9.132", options: &["--no-def
 pub(super) const TOOLS: &[Tool] = &[
     from("cargo-nextest", NEXTEST).or_installed(FLAG, Fit::AtLeast(0, 9)),
     go("tofu", "tofu", "github.com/opentofu/opentofu/cmd/tofu").or_installed(VERSION, Fit::SameMinor),
-    from("terraform-provider-aws", Source::HashicorpAws),
+    from("terraform-provider-aws", Source::Hashicorp { name: "aws", versions: "terraform/accounts/staging/versions.tf" }),
+    from(
+        "terraform-provider-kubernetes",
+        Source::Hashicorp { name: "kubernetes", versions: "acceptance-tests/tests/acceptance/documentation/kubernetes.tf" },
+    ),
     go("versitygw", "versitygw", "github.com/versity/versitygw/cmd/versitygw"),
     // Linters and generators.
     go("actionlint", "actionlint", "github.com/rhysd/actionlint/cmd/actionlint").or_installed(FLAG, Fit::AtLeast(1, 7)),

@@ -24,9 +24,6 @@ use self::go::Module;
 pub(crate) use self::installed::{REQUIRED, find, require};
 pub(crate) use self::unavailable::Unavailable;
 
-/// The versions of `hashicorp/aws` that the modules accept.
-const HASHICORP_AWS: &str = "terraform/accounts/staging/versions.tf";
-
 #[derive(clap::Args)]
 pub(crate) struct Args {
     /// The tools
@@ -98,7 +95,7 @@ impl<'s> Toolbox<'s> {
     fn installed(&self, tool: &Tool) -> Result<Option<PathBuf>> {
         let pinned = match tool.source {
             // It cannot print its version.
-            Source::HashicorpAws => return Ok(find(self.sh, tool.name)),
+            Source::Hashicorp { .. } => return Ok(find(self.sh, tool.name)),
             Source::Go { folder, package } => Module::new(self.sh, folder).version(package)?,
             _ => String::new(),
         };
@@ -120,7 +117,7 @@ impl<'s> Toolbox<'s> {
             Source::Cilium => {
                 [module("charts")?, paths(&["xtask/src/tools/charts.rs", "talos/cilium-values.yaml", "versions.yaml"])].concat()
             }
-            Source::HashicorpAws => paths(&[HASHICORP_AWS]),
+            Source::Hashicorp { versions, .. } => paths(&[versions]),
             Source::Cargo { version, .. } => {
                 version.hash(&mut hasher);
                 Vec::new()
@@ -135,7 +132,7 @@ impl<'s> Toolbox<'s> {
     fn build(&self, tool: &Tool, target: &Path) -> Result<()> {
         let (sh, name) = (self.sh, tool.name);
         println!("Preparing {name} in .build (once)");
-        if !matches!(tool.source, Source::Cargo { .. } | Source::HashicorpAws) {
+        if !matches!(tool.source, Source::Cargo { .. } | Source::Hashicorp { .. }) {
             require(sh, &["go"])?;
         }
         match tool.source {
@@ -165,23 +162,23 @@ impl<'s> Toolbox<'s> {
                 );
                 run_quietly(install.env("CARGO_PROFILE_DEV_DEBUG", "0").env_remove("CARGO_TARGET_DIR")).map(drop)
             }
-            Source::HashicorpAws => Ok(symlink(self.download_hashicorp_aws()?, target)?),
+            Source::Hashicorp { name, versions } => Ok(symlink(self.download_provider(name, versions)?, target)?),
         }
     }
 
     /// Returns the program that `terraform init` installs.
-    fn download_hashicorp_aws(&self) -> Result<PathBuf> {
-        let (sh, folder) = (self.sh, self.folder.join("hashicorp-aws"));
-        let versions = sh.read_file(HASHICORP_AWS)?;
-        let constraint = versions.split_once("\"hashicorp/aws\"").and_then(|(_, rest)| rest.split('"').nth(1));
-        let constraint = constraint.with_context(|| format!("{HASHICORP_AWS} has no version of hashicorp/aws"))?;
+    fn download_provider(&self, name: &str, file: &str) -> Result<PathBuf> {
+        let (sh, folder) = (self.sh, self.folder.join(format!("hashicorp-{name}")));
+        let versions = sh.read_file(file)?;
+        let constraint = versions.split_once(&format!("\"hashicorp/{name}\"")).and_then(|(_, rest)| rest.split('"').nth(1));
+        let constraint = constraint.with_context(|| format!("{file} has no version of hashicorp/{name}"))?;
         sh.remove_path(&folder)?;
-        let requirement = format!("aws = {{ source = \"hashicorp/aws\", version = \"{constraint}\" }}");
+        let requirement = format!("{name} = {{ source = \"hashicorp/{name}\", version = \"{constraint}\" }}");
         sh.write_file(folder.join("main.tf"), format!("terraform {{\nrequired_providers {{\n{requirement}\n}}\n}}\n"))?;
-        let how = "`terraform init` could not download it, and `terraform-provider-aws` is not on PATH.";
+        let how = format!("`terraform init` could not download it, and `terraform-provider-{name}` is not on PATH.");
         run_quietly(cmd!(sh, "terraform -chdir={folder} init -no-color -input=false").env_remove("TF_DATA_DIR"))
-            .context(Unavailable(how.into()))?;
-        let found = cmd!(sh, "find -L {folder}/.terraform -type f -name terraform-provider-aws*").read()?;
+            .context(Unavailable(how))?;
+        let found = cmd!(sh, "find -L {folder}/.terraform -type f -name terraform-provider-{name}*").read()?;
         Ok(found.lines().next().context("`terraform init` installed no program")?.into())
     }
 }

@@ -25,6 +25,8 @@ pub struct ServingIdentity {
     pub ca_certificate_pem: String,
     /// Key of the CA: ECDSA P-256, as SEC 1 (`EC PRIVATE KEY`) or PKCS #8.
     pub ca_key_pem: String,
+    /// Further CAs whose client certificates are accepted.
+    pub accepted_cas: Vec<CertificateDer<'static>>,
     /// DNS names and IP addresses in the serving certificate.
     pub names: Vec<String>,
     /// Version, such as `v1.35.4`.
@@ -45,7 +47,9 @@ impl Tls {
         let (certificate, key) = serving_certificate(identity, &authority)?;
         let provider = Arc::new(aws_lc_rs::default_provider());
         let mut roots = RootCertStore::empty();
-        roots.add(authority).map_err(invalid)?;
+        for ca in identity.accepted_cas.iter().cloned().chain([authority]) {
+            roots.add(ca).map_err(invalid)?;
+        }
         let clients =
             WebPkiClientVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build().map_err(invalid)?;
         let lenient = Arc::new(AnyClient { clients: Arc::clone(&clients), provider: Arc::clone(&provider) });

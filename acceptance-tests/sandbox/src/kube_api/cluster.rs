@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 use tokio::sync::watch;
 
 use super::apply;
@@ -44,17 +44,7 @@ impl KubeCluster {
             let stored = store.put(key, objects::node(node, existing));
             let uid = stored["metadata"]["uid"].as_str();
 
-            let labels =
-                |pairs: &[(&str, &str)]| pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-            let proxied = store
-                .list(Resource::Pods, Some("kube-system"))
-                .any(|(key, pod)| key.name.starts_with("kube-proxy-") && pod["spec"]["nodeName"].as_str() == Some(&name));
-            if !proxied {
-                let pod = format!("kube-proxy-{}", objects::suffix());
-                let labels = labels(&[("k8s-app", "kube-proxy"), ("tier", "node")]);
-                let object = objects::pod("kube-system", &pod, &name, uid, PodKind::DaemonSet, labels);
-                store.put(Key::new(Resource::Pods, "kube-system", &pod), object);
-            }
+            ensure_proxy(store, &name);
             for component in STATIC_PODS.into_iter().filter(|_| control_plane) {
                 let pod = format!("{component}-{name}");
                 let key = Key::new(Resource::Pods, "kube-system", &pod);
@@ -117,6 +107,34 @@ impl KubeCluster {
         self.change(|store| store.put(Key::new(Resource::Volumes, "", name), objects::volume(name, claim, zone)));
     }
 
+    /// Reports the pod of the CNI plugin on a node. It is pending while its image is missing.
+    pub(crate) fn report_cni_pod(&self, node: &str, missing_image: Option<&str>) {
+        let name = format!("kube-flannel-{}", node.replace('-', ""));
+        let mut pod = objects::pod("kube-system", &name, node, None, PodKind::DaemonSet, BTreeMap::new());
+        if let Some(image) = missing_image {
+            let waiting = json!({ "reason": "ErrImagePull", "message": format!("failed to pull image {image:?}: not found") });
+            let container = json!({ "name": "install-config", "image": image, "state": { "waiting": waiting } });
+            pod["status"] = json!({ "phase": "Pending", "initContainerStatuses": [container] });
+        }
+        self.change(|store| store.put(Key::new(Resource::Pods, "kube-system", &name), pod));
+    }
+
+    /// Publishes one of these CAs for pods, unless one of them is already published.
+    pub(crate) fn publish_root_ca(&self, candidates: &[String]) {
+        let Some(ca) = candidates.first() else { return };
+        let key = Key::new(Resource::ConfigMaps, "kube-system", "kube-root-ca.crt");
+        self.change(|store| {
+            apply::create_missing(store, key.clone(), &json!({}));
+            let outdated = store.get(&key).filter(|map| !candidates.iter().any(|ca| map["data"]["ca.crt"] == *ca));
+            if let Some(mut map) = outdated.cloned() {
+                map["data"] = json!({ "ca.crt": ca });
+                let update = json!({ "manager": "kube-controller-manager", "operation": "Update", "time": objects::now() });
+                map["metadata"]["managedFields"] = json!([update]);
+                store.put(key, map);
+            }
+        });
+    }
+
     /// Creates the objects that do not exist yet, like Talos.
     pub(crate) fn create_missing(&self, manifests: &[Json]) {
         self.change(|store| {
@@ -162,4 +180,19 @@ fn ensure_namespace(store: &mut Store, name: &str) {
         let namespace: Json = objects::namespace(name);
         store.put(key, namespace);
     }
+}
+
+/// Creates the pod of kube-proxy on a node that has none, like its DaemonSet.
+pub(super) fn ensure_proxy(store: &mut Store, node: &str) {
+    let is_proxy = |(key, pod): (&Key, &Json)| key.name.starts_with("kube-proxy-") && pod["spec"]["nodeName"] == node;
+    if store.get(&Key::node(node)).is_some() && !store.list(Resource::Pods, Some("kube-system")).any(is_proxy) {
+        let name = format!("kube-proxy-{}", objects::suffix());
+        let labels = labels(&[("k8s-app", "kube-proxy"), ("tier", "node")]);
+        let pod = objects::pod("kube-system", &name, node, None, PodKind::DaemonSet, labels);
+        store.put(Key::new(Resource::Pods, "kube-system", &name), pod);
+    }
+}
+
+fn labels(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
+    pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 
-use super::cluster::KubeCluster;
+use super::cluster::{KubeCluster, ensure_proxy};
 use super::error::StatusError;
 use super::objects;
 use super::selector::has_labels;
@@ -119,6 +119,7 @@ impl KubeCluster {
             self.change(|store| {
                 if let Some(pod) = store.get(&key).cloned() {
                     delete_pod(store, &key, pod, &json!({ "gracePeriodSeconds": 0 }));
+                    ensure_proxy(store, node);
                 }
             });
         }

@@ -16,18 +16,17 @@ pub(crate) struct PodVersions {
     pub(crate) config: u64,
     /// Version of the config files. Only the API server has it.
     pub(crate) config_files: Option<u64>,
+    /// Version of the certificates and keys.
+    pub(crate) secrets: u64,
 }
 
 impl PodVersions {
-    /// Version of the certificates and keys, which never change in the sandbox.
-    pub(crate) const SECRETS: u64 = 1;
-
     /// Returns the annotations of the pod (`pkg/machinery/constants` of Talos).
     fn annotations(self) -> impl Iterator<Item = (&'static str, String)> {
         let versions = [
             ("talos.dev/config-version", Some(self.config)),
             ("talos.dev/config-file-version", self.config_files),
-            ("talos.dev/secrets-version", Some(Self::SECRETS)),
+            ("talos.dev/secrets-version", Some(self.secrets)),
         ];
         versions.into_iter().filter_map(|(name, version)| Some((name, version?.to_string())))
     }
@@ -45,6 +44,8 @@ pub(crate) struct StaticPod {
     pub(crate) crash: Option<String>,
     /// Whether the container has exited, and waits for its next start.
     pub(crate) exited: bool,
+    /// Whether an earlier process of the kubelet has started the pod.
+    pub(crate) inherited: bool,
     pub(crate) restarts: u32,
     /// When the pod became ready or not ready.
     pub(crate) changed_at: String,
@@ -55,7 +56,17 @@ impl StaticPod {
     /// Returns a pod that starts with a new config.
     pub(crate) fn new(versions: PodVersions, version: String, crash: Option<String>) -> Self {
         let changed_at = objects::now();
-        Self { versions, version, missing_image: None, crash, exited: false, restarts: 0, changed_at, crashed_at: None }
+        Self {
+            versions,
+            version,
+            missing_image: None,
+            crash,
+            exited: false,
+            inherited: false,
+            restarts: 0,
+            changed_at,
+            crashed_at: None,
+        }
     }
 
     /// Whether the container exists and keeps running.
@@ -79,9 +90,9 @@ impl StaticPod {
 
     /// Returns the ID of the current container in Talos' API.
     pub(crate) fn container_id(&self, component: &str, node: &str) -> String {
-        let PodVersions { config, config_files } = self.versions;
+        let PodVersions { config, config_files, secrets } = self.versions;
         let number = (config_files.unwrap_or_default() << 32) + (config << 20) + u64::from(self.restarts);
-        format!("kube-system/{component}-{node}:{component}:{number:012x}")
+        format!("kube-system/{component}-{node}:{component}:{:012x}", number ^ (secrets >> 16))
     }
 
     /// Returns the status of the pod, without its start time.

@@ -37,7 +37,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
 pub(crate) use apply_config::apply_text;
-pub(crate) use certificate::issue_certificate;
+pub(crate) use certificate::{issue_certificate, signer};
 pub(crate) use server::open;
 
 use super::runtime::Runtime;

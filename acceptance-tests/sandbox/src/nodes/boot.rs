@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use super::api;
-use super::config::{Authority, MachineConfig};
+use super::config::{Cas, MachineConfig};
 use super::pki::{self, PkiError};
 use super::runtime::Runtime;
 use super::services::{etcd, kubelet};
@@ -100,7 +100,7 @@ fn start_maintenance(runtime: &Arc<Runtime>, id: &str, boot: u64) {
         if let Some(node) = state.in_boot(id, boot) {
             node.stage = Stage::Maintenance;
             start_base_services(node);
-            node.api = Some(Api { tls, maintenance: true });
+            node.api = Some(Api { tls, cas: Cas::default(), maintenance: true });
         }
     });
     api::open(runtime, id, true);
@@ -135,8 +135,11 @@ async fn start(runtime: Arc<Runtime>, id: String, boot: u64, config: MachineConf
             node.set_service("kubelet", "Preparing", "Running pre state");
         }
     });
-    let authority = if is_control_plane { config.talos_authority() } else { Some(request_signature(&runtime, &config).await) };
-    let api = match api::issue_certificate(&runtime, &id, &config, authority) {
+    let signer = runtime.state.wait_for(|state| api::signer(state, &config)).await;
+    if !is_control_plane {
+        sleep(runtime.timing.retry).await;
+    }
+    let api = match api::issue_certificate(&runtime, &id, &config, &signer) {
         Ok(api) => api,
         Err(error) => return fail(&runtime, id, certificate_error(&error)),
     };
@@ -159,22 +162,6 @@ async fn start(runtime: Arc<Runtime>, id: String, boot: u64, config: MachineConf
 
 fn certificate_error(error: &PkiError) -> String {
     format!("cannot issue the certificate of the Talos API: {error}")
-}
-
-/// Waits until trustd on a control-plane node signs the certificate of a worker. Returns the CA that signs.
-async fn request_signature(runtime: &Runtime, config: &MachineConfig) -> Authority {
-    let (cluster_key, token) = (config.cluster_key(), config.token());
-    let authority = runtime.state.wait_for(|state| {
-        state
-            .cluster_nodes(cluster_key)
-            .filter(|node| node.service("trustd").is_some_and(Service::is_up))
-            .filter_map(|node| node.config.as_ref())
-            .find(|signer| signer.token() == token)
-            .and_then(MachineConfig::talos_authority)
-    });
-    let authority = authority.await;
-    sleep(runtime.timing.retry).await;
-    authority
 }
 
 /// Sets the stage `running` when all services are up. A control-plane node without a bootstrap reaches it after a timeout.

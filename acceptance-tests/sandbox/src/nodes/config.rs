@@ -3,6 +3,7 @@
 //! This code is independent of the provider's `talos` crate: an error in one must not hide the same error in the other.
 
 mod arguments;
+mod cas;
 mod config_files;
 mod machinery;
 mod manifests;
@@ -18,6 +19,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value};
 
+pub(crate) use cas::Cas;
 pub(crate) use machinery::Libraries;
 pub(crate) use manifests::Manifest;
 
@@ -54,6 +56,8 @@ pub(crate) struct MachineConfig {
     manifests: Arc<OnceLock<Vec<Manifest>>>,
     /// Derived on first use. Every change of a node compares it between all nodes.
     cluster_key: Arc<OnceLock<String>>,
+    /// Decoded on first use.
+    kubernetes_cas: Arc<OnceLock<Cas>>,
 }
 
 impl MachineConfig {
@@ -100,7 +104,13 @@ impl MachineConfig {
             }
             identities.push(identity);
         }
-        Ok(Self { bytes: bytes.into(), documents, manifests: Arc::default(), cluster_key: Arc::default() })
+        Ok(Self {
+            bytes: bytes.into(),
+            documents,
+            manifests: Arc::default(),
+            cluster_key: Arc::default(),
+            kubernetes_cas: Arc::default(),
+        })
     }
 
     /// Returns the config as the node received it.
@@ -180,6 +190,16 @@ mod tests {
 
     fn error(text: &str) -> String {
         MachineConfig::load(text.as_bytes()).map(drop).expect_err("an error").to_string()
+    }
+
+    #[test]
+    fn the_api_server_exits_if_services_are_ipv6_first() {
+        let exit = |subnets: &str| {
+            let text = format!("version: v1alpha1\ncluster:\n  network:\n    serviceSubnets: {subnets}\n");
+            MachineConfig::parse(text.as_bytes()).expect("a config").argument_error("kube-apiserver")
+        };
+        assert_eq!(exit("[10.96.0.0/12, 'fd00:20::/112']"), None);
+        assert!(exit("['fd00:20::/112', 10.96.0.0/12]").is_some_and(|log| log.contains("must match public address family")));
     }
 
     #[test]

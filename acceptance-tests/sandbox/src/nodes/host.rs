@@ -130,11 +130,6 @@ impl NodeHost {
         api::apply_text(self.runtime(), instance_id, config).await
     }
 
-    /// Returns the ID of the instance with this private or public address.
-    pub fn instance_at(&self, address: Ipv4Addr) -> Option<String> {
-        self.runtime().state.read().node_at(address.into()).map(|node| node.instance.instance_id.clone())
-    }
-
     /// Returns the kernel's boot ID of a running instance.
     pub fn boot_id(&self, instance_id: &str) -> Option<String> {
         self.read(instance_id, |node| (!node.powered_off).then(|| node.boot_id.clone())).flatten()
@@ -202,7 +197,7 @@ impl NodeHost {
         self.runtime().state.update(|state| state.lacks_kubelet_image = !exists);
     }
 
-    /// Sets whether registries have the images of static pods whose names start with `prefix`.
+    /// Sets whether registries have the images of static pods and of Flannel whose names start with `prefix`.
     pub fn set_images(&self, prefix: &'static str, exist: bool) {
         self.runtime()
             .state

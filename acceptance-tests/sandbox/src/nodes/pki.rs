@@ -177,15 +177,21 @@ fn builder(tls13_only: bool) -> Result<rustls::ConfigBuilder<ServerConfig, rustl
     Ok(ServerConfig::builder_with_provider(provider()).with_protocol_versions(versions)?)
 }
 
-fn roots(authority: &str) -> Result<Arc<RootCertStore>, PkiError> {
+fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, PkiError> {
     let mut roots = RootCertStore::empty();
-    roots.add(certificate_of(authority)?)?;
+    for authority in authorities {
+        roots.add(authority.clone())?;
+    }
     Ok(Arc::new(roots))
 }
 
-/// Returns the TLS configuration of apid: requires a client certificate from the same CA, without ALPN.
-pub(crate) fn talos_tls(authority: &str, server: &Issued, tls13_only: bool) -> Result<Arc<ServerConfig>, PkiError> {
-    let verifier = WebPkiClientVerifier::builder_with_provider(roots(authority)?, provider()).build()?;
+/// Returns the TLS configuration of apid: requires a client certificate from one of these CAs, without ALPN.
+pub(crate) fn talos_tls(
+    accepted: &[CertificateDer<'static>],
+    server: &Issued,
+    tls13_only: bool,
+) -> Result<Arc<ServerConfig>, PkiError> {
+    let verifier = WebPkiClientVerifier::builder_with_provider(roots(accepted)?, provider()).build()?;
     let config = builder(tls13_only)?
         .with_client_cert_verifier(Arc::new(GoAlerts(verifier)))
         .with_single_cert(vec![server.certificate.clone()], server.key_der())?;

@@ -4,6 +4,7 @@ mod availability;
 mod controllers;
 mod etcd;
 mod events;
+mod kubelets;
 mod node;
 mod resources;
 mod snapshot;
@@ -177,6 +178,8 @@ impl State {
             }
             self.etcd[cluster].elect(&running);
         }
+        self.connect_kubelets();
+        self.publish_root_cas();
         self.tokens.observe(self.nodes.values());
         let readiness: Vec<(String, Option<bool>)> =
             self.nodes.iter().map(|(id, node)| (id.clone(), self.known_readiness(node))).collect();
@@ -209,7 +212,7 @@ impl State {
     fn report_static_pods(&self) {
         for node in self.nodes.values().filter(|node| !node.powered_off && !node.static_pods.is_empty()) {
             let cluster = node.cluster_key().and_then(|key| self.reachable_kubernetes(&key));
-            if let Some(cluster) = cluster {
+            if let Some(cluster) = cluster.filter(|_| self.api_server_of(node).is_some()) {
                 self.kubernetes[cluster].report_static_pods(&node.node_name(), node.instance.private_ip, &node.static_pods);
             }
         }

@@ -1,7 +1,6 @@
 //! Describes calls to AWS, Talos and Kubernetes.
 
 use std::collections::HashMap;
-use std::net::Ipv4Addr;
 
 use sandbox::ledger::{Call, Plane};
 use serde_json::Value as Json;
@@ -28,15 +27,6 @@ impl Events {
             Plane::Kubernetes if call.action.ends_with("/readyz") => vec!["Kubernetes API is ready".to_owned()],
             Plane::Kubernetes | Plane::Node => Vec::new(),
         }
-    }
-
-    /// Replaces addresses in backticks by the names of their instances.
-    pub(crate) fn replace_addresses(&self, text: &str, instance_at: impl Fn(Ipv4Addr) -> Option<String>) -> String {
-        let parts = text.split('`').map(|part| {
-            let id = part.parse().ok().and_then(&instance_at);
-            id.and_then(|id| self.resources.get(&id)).map_or(part, |instance| &instance.name)
-        });
-        parts.collect::<Vec<_>>().join("`")
     }
 
     fn cloud_change(&mut self, call: &Call) -> Vec<String> {
@@ -164,14 +154,6 @@ mod tests {
         events.describe(&run_instance("one", "i-1"));
         assert_eq!(events.describe(&call(Plane::Talos, "i-1", "Get", Json::Null)), ["one: Talos API is ready"]);
         assert_eq!(events.describe(&call(Plane::Talos, "i-9", "Version", Json::Null)), ["i-9: Talos API is ready"]);
-    }
-
-    #[test]
-    fn replaces_addresses_by_instance_names() {
-        let mut events = Events::default();
-        events.describe(&run_instance("one", "i-1"));
-        let at = |address| (address == Ipv4Addr::new(127, 110, 0, 4)).then(|| "i-1".to_owned());
-        assert_eq!(events.replace_addresses("`127.110.0.4` lists 2 of `127.110.0.5`", at), "`one` lists 2 of `127.110.0.5`");
     }
 
     #[test]

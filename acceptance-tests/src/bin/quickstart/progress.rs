@@ -72,11 +72,8 @@ impl<'a> Progress<'a> {
     }
 
     fn show_wait(&mut self, line: &str) {
-        if let Some((condition, state)) = provider_log::parse_wait(line) {
-            // The provider identifies nodes by address.
-            let instance_at = |address| self.sandbox.nodes()?.instance_at(address);
-            let state = self.events.replace_addresses(state, instance_at);
-            self.detail_once(format!("waiting for {condition}: {state}"));
+        if let Some(progress) = provider_log::parse_progress(line) {
+            self.detail_once(progress);
         }
     }
 

@@ -72,8 +72,11 @@ async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     workspace.write("main.tf", &small(&world).hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&["Kubernetes cannot be upgraded from 1.33.5 to 1.36.8 in one step"]);
     let replace = ["plan", "-json", "-input=false", "-detailed-exitcode", "-replace=inferadb_cluster.demo"];
-    let planned = workspace.run(&replace).await.unwrap().has_changes().planned();
-    assert_eq!(planned["inferadb_cluster.demo"], "replace");
+    // The provider cannot tell which cluster the option is for.
+    workspace.run(&replace).await.unwrap().fails().says(&["Kubernetes cannot be upgraded"]);
+    workspace.run(&["taint", "inferadb_cluster.demo"]).await.unwrap().succeeds();
+    assert_eq!(workspace.plan().await.unwrap().has_changes().planned()["inferadb_cluster.demo"], "replace");
+    workspace.run(&["untaint", "inferadb_cluster.demo"]).await.unwrap().succeeds();
 
     let pool = "worker_pool {\n name = \"new\"\n count = 1\n machine_type = \"m99.huge\"\n }";
     let typo = old.with_cluster(|it| pool.clone_into(&mut it.extra));

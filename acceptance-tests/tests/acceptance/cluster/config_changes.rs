@@ -55,8 +55,8 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     let broken = Configuration::cluster(world.cidr())
         .with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
     workspace.write("main.tf", &broken.hcl()).unwrap();
+    let before = world.ledger().newest();
     for _ in 0..2 {
-        let before = world.ledger().newest();
         workspace.apply().await.unwrap().fails().says(&["control-plane-0", pod, reason, "apply again"]);
         assert_eq!(
             configured_after(&world, before),

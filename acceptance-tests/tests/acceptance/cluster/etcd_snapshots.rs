@@ -10,13 +10,13 @@ use serde_json::Value as Json;
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::policies::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equal, documented_policy};
-use crate::harness::world::{Cloud, World, is_change, was_applied};
+use crate::harness::world::{World, is_change, was_applied};
 
 const BUCKET: &str = "inferadb-test-etcd";
-const KEY: &str = "kms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"";
+pub(super) const KEY: &str = "kms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"";
 
 /// Creates the bucket in another region than the cluster. From then on, only what the documented policy allows is possible.
-async fn create_bucket(world: &World) {
+pub(super) async fn create_bucket(world: &World) {
     let location = "CreateBucketConfiguration={'LocationConstraint': 'us-west-2'}";
     world.run_boto3(&format!("boto3.client('s3', 'us-west-2').create_bucket(Bucket='{BUCKET}', {location})")).await;
     // What the S3 console sets for "AWS managed key".
@@ -27,7 +27,7 @@ async fn create_bucket(world: &World) {
     world.aws().set_policy(Some(documented_policy()));
 }
 
-async fn delete_bucket(world: &World) {
+pub(super) async fn delete_bucket(world: &World) {
     world.aws().set_policy(None);
     let script =
         format!("bucket = boto3.resource('s3', 'us-west-2').Bucket('{BUCKET}')\nbucket.objects.delete()\nbucket.delete()");
@@ -36,7 +36,7 @@ async fn delete_bucket(world: &World) {
 }
 
 /// Returns the keys of all snapshots, and of all objects with secrets.
-async fn objects(world: &World) -> (Vec<String>, Vec<String>) {
+pub(super) async fn objects(world: &World) -> (Vec<String>, Vec<String>) {
     let script = format!(
         "pages = boto3.client('s3', 'us-west-2').list_objects_v2(Bucket='{BUCKET}')\n\
          print(json.dumps(sorted(object['Key'] for object in pages.get('Contents', []))))"
@@ -68,7 +68,7 @@ async fn has_no_secrets(world: &World, key: &str, outcome: &Outcome) {
     }
 }
 
-fn with_snapshots(configuration: Configuration, settings: &str) -> Configuration {
+pub(super) fn with_snapshots(configuration: Configuration, settings: &str) -> Configuration {
     configuration.with_cluster(|it| {
         // Before the upgrades.
         (it.talos_version, it.kubernetes_version) = ("v1.13.9".to_owned(), "1.35.4".to_owned());
@@ -137,7 +137,7 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
     delete_bucket(&world).await;
 }
 
-fn restored_from(configuration: &Configuration, key: &str) -> Configuration {
+pub(super) fn restored_from(configuration: &Configuration, key: &str) -> Configuration {
     let block = format!("restore_from {{\n    bucket = \"{BUCKET}\"\n    key    = \"{key}\"\n  }}");
     configuration.clone().with_cluster(|it| it.extra = format!("{}\n  {block}", it.extra))
 }
@@ -302,6 +302,7 @@ async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     workspace.write("main.tf", &other_network.hcl()).unwrap();
     let refused = workspace.plan().await.unwrap().fails();
     refused.clone().says(&["Talos v1.14.1", "etcd 3.7", "Set `talos_version`"]);
+    refused.clone().warns(&["Cannot check the Kubernetes version of the snapshot"]);
     refused.says(&["`pod_cidr`", "`10.244.0.0/16`"]);
 
     let archived = put_damaged_copy(&world, &secrets[0], "archived.db", "GLACIER").await;
@@ -317,17 +318,4 @@ async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     ]);
     workspace.destroy().await.unwrap().succeeds();
     delete_bucket(&world).await;
-}
-
-#[acceptance(docker)]
-async fn refuses_snapshots_on_docker(kind: Kind) {
-    let world = World::start_on(Cloud::Docker).await;
-    let workspace = world.workspace(
-        kind,
-        &world.cluster().with_cluster(|it| it.extra = format!("etcd_snapshots {{\n    bucket = \"{BUCKET}\"\n  }}")),
-    );
-    workspace.apply().await.unwrap().fails().says(&["`etcd_snapshots` is not supported on `docker`", "no encryption"]);
-    workspace.write("main.tf", &world.region().hcl()).unwrap();
-    workspace.destroy().await.unwrap().succeeds();
-    world.assert_empty().await;
 }

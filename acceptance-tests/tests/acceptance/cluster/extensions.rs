@@ -299,7 +299,7 @@ async fn the_next_boot_never_has_extensions_that_were_removed_again(kind: Kind) 
     world.kill_provider_at(&workspace, Matcher::node("install")).await;
 
     workspace.write("main.tf", &small(&world, 0, &[]).hcl()).unwrap();
-    workspace.plan().await.unwrap().has_changes().warns(&["Update 1 node in place: control-plane-0"]);
+    workspace.plan().await.unwrap().has_changes().warns(&["Undo the interrupted installation of Talos", "control-plane-0"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(nodes.boots(&node), 1, "the node was not rebooted");
     workspace.plan().await.unwrap().is_empty_plan();

@@ -1,10 +1,13 @@
 //! `inferadb_cluster`: its life cycle, and changes that keep its nodes.
 
+mod accepted_cas;
 mod changed_plans;
 mod config_changes;
+mod crashes;
 mod data_sources;
 mod disks;
 mod etcd_snapshots;
 mod extensions;
 mod lifecycle;
 mod network_access;
+mod restores;

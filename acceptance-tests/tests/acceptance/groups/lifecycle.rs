@@ -119,7 +119,8 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
         .await
         .unwrap()
         .has_changes()
-        .warns(&["Replace all nodes of pool spot", "Resize pool elastic to 0 to 1 nodes"]);
+        .warns(&["Replace all nodes of pool spot"])
+        .warns(&["Resize pool elastic to 0 to 1 nodes"]);
     apply(&workspace, &third).await;
     assert_eq!((sizes(&world, "spot").await, sizes(&world, "elastic").await), (vec![[2, 2, 2]], vec![[0, 1, 1]]));
     assert_drained_first(&world, &old);

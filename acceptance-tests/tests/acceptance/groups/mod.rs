@@ -1,5 +1,6 @@
 //! Spot and autoscaling pools, whose nodes Auto Scaling groups launch.
 
 mod failures;
+mod handover;
 mod lifecycle;
-mod pools;
+pub(crate) mod pools;

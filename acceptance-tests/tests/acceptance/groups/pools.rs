@@ -129,7 +129,7 @@ pub(super) fn assert_drained_first(world: &World, instances: &BTreeSet<String>) 
 }
 
 /// Returns the IDs of the targets of the ingress load balancer's HTTPS port.
-pub(super) async fn ingress_targets(world: &World) -> BTreeSet<String> {
+pub(crate) async fn ingress_targets(world: &World) -> BTreeSet<String> {
     let script = "elb = boto3.client('elbv2')\narn = [g['TargetGroupArn'] for g in elb.describe_target_groups()['TargetGroups'] if g['Port'] == 30443][0]\n\
                   all = elb.describe_target_health(TargetGroupArn=arn)['TargetHealthDescriptions']\n\
                   print(json.dumps([t['Target']['Id'] for t in all if t['TargetHealth']['State'] != 'draining']))";
@@ -137,7 +137,7 @@ pub(super) async fn ingress_targets(world: &World) -> BTreeSet<String> {
 }
 
 /// Waits until all targets of the ingress load balancer are healthy.
-pub(super) async fn wait_for_healthy_ingress(world: &World) {
+pub(crate) async fn wait_for_healthy_ingress(world: &World) {
     let script = r"elb = boto3.client('elbv2')
 for group in elb.describe_target_groups()['TargetGroups']:
     if group['Port'] in (30080, 30443):

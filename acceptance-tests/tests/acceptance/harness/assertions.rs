@@ -136,6 +136,18 @@ pub(crate) async fn node_objects_with(kubeconfig: &str) -> BTreeSet<String> {
     serde_json::from_slice(&kubernetes_with(kubeconfig.to_owned(), script).await).unwrap()
 }
 
+/// Returns the error with which the Kubernetes API refuses a kubeconfig.
+pub(crate) async fn kubernetes_refusal(kubeconfig: &str) -> Option<String> {
+    let script = r#"
+try:
+    kubernetes("GET", "/api/v1/nodes")
+    print("null")
+except OSError as error:
+    print(json.dumps(str(error)))
+"#;
+    serde_json::from_slice(&kubernetes_with(kubeconfig.to_owned(), script).await).unwrap()
+}
+
 /// Returns the names of the cordoned Kubernetes nodes.
 pub(crate) async fn cordoned_nodes(workspace: &Workspace) -> Vec<String> {
     let script = r#"

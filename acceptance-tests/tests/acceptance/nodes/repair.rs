@@ -11,7 +11,7 @@ use crate::harness::configuration::Configuration;
 use crate::harness::world::{Cloud, World};
 
 /// Makes nodes hang, and their status checks fail for this long. Returns their instance IDs.
-async fn hang(world: &World, workspace: &Workspace, names: &[&str], minutes: u64) -> BTreeSet<String> {
+pub(super) async fn hang(world: &World, workspace: &Workspace, names: &[&str], minutes: u64) -> BTreeSet<String> {
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let id = |name: &&str| cluster["nodes"][name]["instance_id"].as_str().unwrap().to_owned();
     let ids: BTreeSet<String> = names.iter().map(id).collect();
@@ -79,7 +79,7 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     world.nodes().unwrap().strand_learner(cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap()).await;
 
-    workspace.plan().await.unwrap().has_changes().warns(&["Update 1 node in place: control-plane-1"]);
+    workspace.plan().await.unwrap().has_changes().warns(&["Reboot 1 node to join etcd again: control-plane-1"]);
     workspace.apply_plan().await.unwrap().succeeds();
     assert_eq!(world.inventory().await.machines(), machines);
     assert!(assertions::cordoned_nodes(&workspace).await.is_empty());

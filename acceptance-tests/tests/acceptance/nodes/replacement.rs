@@ -13,13 +13,13 @@ use crate::harness::signals::Signal;
 use crate::harness::world::{World, was_applied};
 
 /// Returns an attribute of each node.
-fn each(cluster: &Json, attribute: &str) -> BTreeMap<String, String> {
+pub(super) fn each(cluster: &Json, attribute: &str) -> BTreeMap<String, String> {
     let nodes = cluster["nodes"].as_object().unwrap();
     nodes.iter().map(|(name, node)| (name.clone(), node[attribute].as_str().unwrap().to_owned())).collect()
 }
 
 /// Asserts that the cluster is healthy and has no other machines than its nodes.
-async fn is_complete(world: &World, workspace: &Workspace) {
+pub(super) async fn is_complete(world: &World, workspace: &Workspace) {
     let instances = each(&cluster(workspace).await, "instance_id");
     assert_eq!(world.inventory().await.machines(), instances.values().cloned().collect());
     assert_eq!(assertions::node_objects(workspace).await.len(), instances.len());
@@ -30,7 +30,7 @@ async fn is_complete(world: &World, workspace: &Workspace) {
 }
 
 /// Returns the greatest number of instances that existed in addition to `before`.
-fn surge(calls: &[Call], before: usize) -> usize {
+pub(super) fn surge(calls: &[Call], before: usize) -> usize {
     let (mut existing, mut most) = (before, before);
     for call in calls.iter().filter(|call| was_applied(call)) {
         if Matcher::cloud("ec2", "RunInstances").matches(call) {

@@ -117,7 +117,7 @@ async fn control_plane_nodes_leave_one_at_a_time_and_in_order(kind: Kind) {
     let mut steps: Vec<&str> = calls.iter().filter(|call| was_applied(call)).filter_map(removal_step).collect();
     // There is a target group for each port.
     steps.dedup();
-    let of_a_node = ["cordon", "move leadership", "leave etcd", "leave the load balancer", "terminate", "delete the Node object"];
+    let of_a_node = ["cordon", "leave the load balancer", "move leadership", "leave etcd", "terminate", "delete the Node object"];
     assert_eq!(steps, of_a_node.repeat(2));
     has_control_plane(&world, &workspace, 1).await;
     workspace.destroy().await.unwrap().succeeds();

@@ -106,7 +106,7 @@ async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
         })
     };
     let workspace = world.workspace(kind, &region(36));
-    workspace.plan().await.unwrap().fails().says(&["at most 35"]);
+    workspace.plan().await.unwrap().fails().says(&["at most 33"]);
     workspace.write("main.tf", &region(35).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes().warns(&["gets only some of the tags"]).warns(&["ROUTE53_HEALTHCHECKS"]);
     workspace.apply().await.unwrap().succeeds();

@@ -4,3 +4,4 @@ mod existing_network;
 mod failover;
 mod lifecycle;
 mod private_topology;
+mod shared_ingress;

@@ -1,6 +1,7 @@
 //! Credentials, secrets and permissions.
 
 mod bucket_owners;
+mod ca_rotation;
 mod credentials;
 mod oidc_issuer;
 mod other_environments;

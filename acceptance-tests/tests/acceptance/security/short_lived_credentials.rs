@@ -20,7 +20,7 @@ use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// Writes the values to files, as a provider would use them: Terraform accepts ephemeral values in provisioners.
-const CONSUMER: &str = r#"
+pub(super) const CONSUMER: &str = r#"
 ephemeral "inferadb_kubeconfig" "admin" {
   cluster_id = inferadb_cluster.demo.id
 }
@@ -62,7 +62,7 @@ fn lifetime(config: &str) -> Duration {
 }
 
 /// Returns a client for the endpoint of a talosconfig.
-fn talos_client(talosconfig: &str) -> Client {
+pub(super) fn talos_client(talosconfig: &str) -> Client {
     let config: Json = serde_saphyr::from_str(talosconfig).unwrap();
     let context = &config["contexts"][config["context"].as_str().unwrap()];
     let text = |name: &str| String::from_utf8(STANDARD.decode(context[name].as_str().unwrap()).unwrap()).unwrap();

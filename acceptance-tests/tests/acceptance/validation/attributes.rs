@@ -160,30 +160,6 @@ async fn refuses_machine_configs_that_are_too_large(kind: Kind) {
 }
 
 #[acceptance]
-async fn refuses_two_clusters_with_ingress(kind: Kind) {
-    let other = r#"ingress = true
-}
-
-resource "inferadb_cluster" "other" {
-  name               = "other"
-  region_id          = inferadb_region.nyc1.id
-  talos_version      = "v1.14.1"
-  kubernetes_version = "1.36.8"
-  ingress            = true
-
-  control_plane {
-    count        = 1
-    machine_type = "medium"
-  }"#;
-    assert_refused(
-        kind,
-        |world| Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = other.to_owned()),
-        &["already receives the ingress traffic of region `nyc1`", "ingress = false"],
-    )
-    .await;
-}
-
-#[acceptance]
 async fn refuses_nulls(kind: Kind) {
     for (extra, place) in [("config_patches = [null]", "config_patches[0]"), ("cert_sans = [null]", "cert_sans[0]")] {
         assert_refused(

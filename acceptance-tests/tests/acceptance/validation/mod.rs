@@ -2,4 +2,6 @@
 
 mod accounts;
 mod attributes;
+mod cloud_ids;
+mod pod_networks;
 mod provider_settings;

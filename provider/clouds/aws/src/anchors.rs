@@ -152,6 +152,8 @@ pub(crate) async fn set_tag(aws: &Aws, anchor: &AnchorResource, tag: &AnchorTag)
     let (set, removed): (Tags, &[&str]) = match tag {
         AnchorTag::Owner(ownership_id) => (Tags::from([(tags::OWNERSHIP_ID.to_owned(), ownership_id.0.clone())]), &[]),
         AnchorTag::Finished => (Tags::from([(tags::COMPLETION.to_owned(), tags::FINISHED.to_owned())]), &[]),
+        AnchorTag::Restoring(true) => (Tags::from([(tags::COMPLETION.to_owned(), tags::RESTORING.to_owned())]), &[]),
+        AnchorTag::Restoring(false) => (Tags::from([(tags::COMPLETION.to_owned(), tags::UNFINISHED.to_owned())]), &[]),
         AnchorTag::Protected(true) => (Tags::from([(tags::PROTECTED.to_owned(), "true".to_owned())]), &[]),
         AnchorTag::Protected(false) => (Tags::new(), &[tags::PROTECTED]),
     };

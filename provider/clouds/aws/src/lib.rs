@@ -52,8 +52,8 @@ use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec,
     ExistingNetwork, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType, NetworkCheck, ObjectApi, OwnershipId,
-    Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TokenIssuer, TokenIssuerApi, TokenIssuerSpec,
-    Topology, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
+    Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TargetHealth, TokenIssuer, TokenIssuerApi,
+    TokenIssuerSpec, Topology, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
 };
 use zeroize::Zeroizing;
 
@@ -164,6 +164,14 @@ impl ClusterApi for Aws {
         Box::pin(cluster::delete(self, anchor_id, ownership_id, volumes)).await
     }
 
+    async fn targets(&self, target_group_ids: &[String]) -> Result<BTreeMap<String, TargetHealth>> {
+        load_balancer::registered(self, target_group_ids).await
+    }
+
+    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()> {
+        load_balancer::set_own_targets(self, target_group_ids, own, targets).await
+    }
+
     async fn set_targets(&self, target_group_ids: &[String], machine_ids: &[String]) -> Result<()> {
         load_balancer::set_targets(self, target_group_ids, machine_ids).await
     }
@@ -185,6 +193,10 @@ impl ClusterApi for Aws {
 impl IntegrationApi for Aws {
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
         integration::record_previous_issuer(self, &cluster.anchor_id, url).await
+    }
+
+    async fn check_cluster_id(&self, scope: &clouds::Scope, name: &str) -> Result<()> {
+        integration::check_unique_id(self, scope, name).await
     }
 
     async fn volumes(&self, cluster_id: &str) -> Result<Vec<Volume>> {

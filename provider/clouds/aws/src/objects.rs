@@ -107,30 +107,40 @@ impl Bucket for S3Bucket {
         &self.region
     }
 
+    fn needs_encryption_key(&self) -> bool {
+        true
+    }
+
     fn encryption_key(&self) -> Option<&str> {
         self.encryption_key.as_deref()
     }
 
-    async fn put(&self, key: &str, content: &[u8], encryption_key: &str) -> Result<()> {
+    async fn put(&self, key: &str, content: &[u8], encryption_key: Option<&str>) -> Result<()> {
         let content = Bytes::copy_from_slice(content);
         self.aws
             .call(Api::S3, "s3:PutObject", self.describe(key))
             .send(|| {
                 let request = self.client.put_object().bucket(&self.name).key(key).body(ByteStream::from(content.clone()));
                 let request = request.checksum_algorithm(CHECKSUM);
-                request.server_side_encryption(ServerSideEncryption::AwsKms).ssekms_key_id(encryption_key).send()
+                request
+                    .server_side_encryption(ServerSideEncryption::AwsKms)
+                    .set_ssekms_key_id(encryption_key.map(str::to_owned))
+                    .send()
             })
             .await?;
         Ok(())
     }
 
-    async fn upload(&self, key: &str, encryption_key: &str) -> Result<Box<dyn Upload>> {
+    async fn upload(&self, key: &str, encryption_key: Option<&str>) -> Result<Box<dyn Upload>> {
         let response = self
             .aws
             .call(Api::S3, "s3:PutObject", self.describe(key))
             .send(|| {
                 let request = self.client.create_multipart_upload().bucket(&self.name).key(key).checksum_algorithm(CHECKSUM);
-                request.server_side_encryption(ServerSideEncryption::AwsKms).ssekms_key_id(encryption_key).send()
+                request
+                    .server_side_encryption(ServerSideEncryption::AwsKms)
+                    .set_ssekms_key_id(encryption_key.map(str::to_owned))
+                    .send()
             })
             .await?;
         Ok(Box::new(S3Upload {

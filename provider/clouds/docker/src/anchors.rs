@@ -38,6 +38,9 @@ fn with_current_tags((mut anchor, object): (AnchorResource, TaggedObject), volum
         anchor.ownership_id = Some(OwnershipId(ownership_id));
     }
     anchor.finished = current.finished;
+    if current.restoring && !current.finished {
+        anchor.tags.insert(tags::COMPLETION.to_owned(), tags::RESTORING.to_owned());
+    }
     if current.protected {
         anchor.tags.insert(tags::PROTECTED.to_owned(), "true".to_owned());
     }

@@ -4,7 +4,7 @@ use clouds::docker::TOOL_PREFIXES;
 use clouds::tags::{self, Tags};
 use clouds::{OwnershipId, ResourceKind, Scope};
 
-/// Type of a tag volume: `claim`, `finished`, `protected`, `tags` or `tag`.
+/// Type of a tag volume: `claim`, `finished`, `restoring`, `protected`, `tags` or `tag`.
 pub(crate) const TAG_TYPE: &str = "inferadb.com/mark";
 /// ID of the tagged object. On tag volumes.
 pub(crate) const OBJECT: &str = "inferadb.com/marked";
@@ -24,6 +24,8 @@ pub(crate) const PUBLISHED: &str = "inferadb.com/published";
 pub(crate) const LOAD_BALANCER: &str = "inferadb.com/load-balancer";
 /// Name of the container of the machine that a volume belongs to.
 pub(crate) const MACHINE: &str = "inferadb.com/machine";
+/// Random ID of the call that holds a lock. On the volume of the lock.
+pub(crate) const HOLDER: &str = "inferadb.com/holder";
 /// Machine type. On machines.
 pub(crate) const MACHINE_TYPE: &str = "inferadb.com/machine-type";
 /// Name of the bucket. On backup stores.

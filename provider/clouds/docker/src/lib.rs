@@ -16,6 +16,7 @@ mod caches;
 mod client;
 mod cluster;
 mod containers;
+mod directory_bucket;
 mod endpoint;
 mod engine;
 mod failure;
@@ -28,8 +29,10 @@ mod naming;
 mod network_bindings;
 mod region;
 mod tag_volumes;
+mod targets;
 mod volumes;
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
@@ -39,7 +42,7 @@ use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, Error, Image, IntegrationApi, Machine,
     MachineApi, MachineSpec, MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
-    TokenIssuerApi, UserDataTooLarge, VolumePolicy,
+    TargetHealth, TokenIssuerApi, UserDataTooLarge, VolumePolicy,
 };
 use ipnet::Ipv4Net;
 use zeroize::Zeroizing;
@@ -132,8 +135,16 @@ impl ClusterApi for Docker {
         cluster::delete(self, anchor_id, ownership_id).await
     }
 
+    async fn targets(&self, target_group_ids: &[String]) -> Result<BTreeMap<String, TargetHealth>> {
+        targets::registered(self, target_group_ids).await
+    }
+
+    async fn set_own_targets(&self, target_group_ids: &[String], own: &[String], targets: &[String]) -> Result<()> {
+        targets::set_own_targets(self, target_group_ids, own, targets).await
+    }
+
     async fn set_targets(&self, target_group_ids: &[String], machine_ids: &[String]) -> Result<()> {
-        load_balancer::set_machines(self, target_group_ids, machine_ids).await
+        targets::set_targets(self, target_group_ids, machine_ids).await
     }
 
     /// All containers in a network can reach each other.
@@ -214,8 +225,7 @@ impl clouds::SecretApi for Docker {}
 #[async_trait]
 impl ObjectApi for Docker {
     async fn bucket(&self, name: &str, _owner: Option<&str>) -> Result<Box<dyn Bucket>> {
-        let message = "backup stores on Docker have no encryption".to_owned();
-        Err(Error::Unsupported { feature: format!("storing secrets in bucket `{name}`"), message })
+        directory_bucket::open(name).await
     }
 }
 

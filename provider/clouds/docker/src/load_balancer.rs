@@ -2,6 +2,7 @@
 //!
 //! The configuration file is in a volume and outlives the container. HAProxy reloads it on SIGHUP and keeps existing connections.
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use bollard::models::{ContainerCreateBody, HostConfig, Mount, MountType, MountVolumeOptions, RestartPolicyNameEnum};
@@ -12,17 +13,22 @@ use clouds::{Error, Result, Scope};
 use super::archive::{self, Entry};
 use super::client::Docker;
 use super::containers::{self, ContainerSpec, Files, files};
-use super::inventory::{Container, FRESH, Network, State};
+use super::inventory::{Container, Network, State};
 use super::labels::LOAD_BALANCER;
-use super::network_bindings::{self, Port};
-use super::{images, volumes};
+use super::network_bindings::Port;
+use super::{images, naming, volumes};
 
 /// Folder of the configuration file.
 const FOLDER: &str = "/usr/local/etc/haproxy";
 /// Name of the configuration file.
 const FILE: &str = "haproxy.cfg";
+/// Copy of the configuration, written after the reload. So a change that was interrupted before it counts as not done.
+const LOADED: &str = "loaded.cfg";
 /// Memory limit in bytes. HAProxy needs a few MiB. The limit protects the host from a wrong configuration.
 const MEMORY: i64 = 256 << 20;
+
+/// Name of a machine's container, and its address. An upgrade keeps both.
+pub(crate) type Target = (String, Ipv4Addr);
 
 /// A port of the load balancer and the port of its targets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -134,58 +140,45 @@ pub(crate) async fn ensure(docker: &Docker, load_balancer: LoadBalancerSpec<'_>)
     containers::ensure(docker, &container_spec).await
 }
 
-/// Makes these machines the only targets of load balancers.
-pub(crate) async fn set_machines(docker: &Docker, groups: &[String], machines: &[String]) -> Result<()> {
-    let containers = docker.containers(FRESH).await?;
-    let mut targets: Vec<(String, Ipv4Addr)> = containers
-        .iter()
-        .filter(|container| machines.contains(&container.id))
-        .filter_map(|container| {
-            let name = container.name.rsplit('.').next().unwrap_or(&container.name);
-            Some((name.to_owned(), network_bindings::address(container)?))
-        })
-        .collect();
-    targets.sort();
-    for group in groups {
-        set_targets(docker, group, &targets).await?;
-    }
-    Ok(())
+/// Returns the error for a load balancer that does not exist.
+pub(crate) fn missing(name: &str) -> Error {
+    Error::NotFound { object: format!("load balancer `{name}`"), message: "it was deleted: apply again to create it".to_owned() }
 }
 
 /// Makes these addresses the only targets of a load balancer.
-async fn set_targets(docker: &Docker, name: &str, targets: &[(String, Ipv4Addr)]) -> Result<()> {
+pub(crate) async fn set_targets(docker: &Docker, name: &str, targets: &[Target]) -> Result<()> {
     let object = format!("load balancer `{name}`");
     let container = containers::find(docker, name).await?;
-    let missing = || Error::NotFound { object: object.clone(), message: "it was deleted: apply again to create it".to_owned() };
-    let Some(container) = container else { return if targets.is_empty() { Ok(()) } else { Err(missing()) } };
-    let purpose = Purpose::of(&container).ok_or_else(missing)?;
+    let Some(container) = container else { return if targets.is_empty() { Ok(()) } else { Err(missing(name)) } };
+    let purpose = Purpose::of(&container).ok_or_else(|| missing(name))?;
     let text = configuration(purpose, targets);
     files::upload(docker, &object, &container.id, FOLDER, &archive::pack(&[Entry::File(FILE, text.as_bytes())])).await?;
-    if container.state != State::Running {
-        return Ok(());
+    if container.state == State::Running {
+        docker
+            .write("docker:ContainerKill", &object, |client| {
+                let id = container.id.clone();
+                async move { client.kill_container(&id, Some(KillContainerOptions { signal: "SIGHUP".to_owned() })).await }
+            })
+            .await?;
     }
-    docker
-        .write("docker:ContainerKill", &object, |client| {
-            let id = container.id.clone();
-            async move { client.kill_container(&id, Some(KillContainerOptions { signal: "SIGHUP".to_owned() })).await }
-        })
-        .await?;
-    Ok(())
+    files::upload(docker, &object, &container.id, FOLDER, &archive::pack(&[Entry::File(LOADED, text.as_bytes())])).await
 }
 
-/// Returns the targets in the configuration of a load balancer.
-pub(crate) async fn targets(docker: &Docker, name: &str) -> Result<Vec<Ipv4Addr>> {
+/// Returns the targets that a load balancer has loaded, sorted.
+pub(crate) async fn targets(docker: &Docker, name: &str) -> Result<Vec<Target>> {
     let Some(container) = containers::find(docker, name).await? else { return Ok(Vec::new()) };
     let object = format!("load balancer `{name}`");
-    let archive = files::download(docker, &object, &container.id, &format!("{FOLDER}/{FILE}")).await?;
-    let text = String::from_utf8_lossy(&archive);
-    Ok(text.lines().filter_map(target).collect())
+    let archive = files::download(docker, &object, &container.id, &format!("{FOLDER}/{LOADED}")).await?;
+    Ok(parse_targets(&String::from_utf8_lossy(&archive)))
 }
 
-/// Returns the address in a line `server NAME ADDRESS:PORT`.
-fn target(line: &str) -> Option<Ipv4Addr> {
-    let (_, binding) = line.trim().strip_prefix("server ")?.split_once(' ')?;
-    binding.split_once(':')?.0.parse().ok()
+/// Reads the lines `server NAME ADDRESS:PORT`.
+fn parse_targets(configuration: &str) -> Vec<Target> {
+    let target = |line: &str| {
+        let (name, binding) = line.trim().strip_prefix("server ")?.split_once(' ')?;
+        Some((name.to_owned(), binding.split_once(':')?.0.parse().ok()?))
+    };
+    configuration.lines().filter_map(target).collect::<BTreeSet<Target>>().into_iter().collect()
 }
 
 /// Deletes a load balancer and optionally its volume.
@@ -193,6 +186,7 @@ pub(crate) async fn delete(docker: &Docker, name: &str, volume: Option<&str>) ->
     if let Some(container) = containers::find(docker, name).await? {
         containers::remove(docker, &container.id).await?;
     }
+    volumes::delete_released(docker, &naming::lock(name)).await?;
     match volume {
         Some(volume) => volumes::delete_released(docker, volume).await,
         None => Ok(()),
@@ -203,7 +197,7 @@ pub(crate) async fn delete(docker: &Docker, name: &str, volume: Option<&str>) ->
 ///
 /// `maxconn` is set because HAProxy otherwise reserves memory for the maximum number of open files, which is a billion in a
 /// container.
-fn configuration(purpose: Purpose, targets: &[(String, Ipv4Addr)]) -> String {
+fn configuration(purpose: Purpose, targets: &[Target]) -> String {
     let mut text = "\
 global
     maxconn 4096
@@ -236,9 +230,8 @@ mod tests {
         let targets =
             [("general-0".to_owned(), Ipv4Addr::new(10, 5, 0, 7)), ("general-1".to_owned(), Ipv4Addr::new(10, 5, 0, 8))];
         let text = configuration(Purpose::Ingress, &targets);
-        let addresses: std::collections::BTreeSet<Ipv4Addr> = text.lines().filter_map(target).collect();
-        assert_eq!(addresses, targets.into_iter().map(|(_, address)| address).collect());
-        assert_eq!(configuration(Purpose::Api, &[]).lines().find_map(target), None);
+        assert_eq!(parse_targets(&text), targets);
+        assert_eq!(parse_targets(&configuration(Purpose::Api, &[])), []);
     }
 
     #[test]

@@ -22,6 +22,11 @@ pub(crate) fn ingress(scope: &Scope) -> String {
     format!("{}_ingress", region(scope))
 }
 
+/// Returns the name of the volume that exists while somebody changes the targets of a load balancer.
+pub(crate) fn lock(load_balancer: &str) -> String {
+    format!("{load_balancer}_lock")
+}
+
 /// Returns the name of a cluster's anchor: the volume with the configuration of the API load balancer.
 pub(crate) fn cluster(scope: &Scope, cluster: &str) -> String {
     format!("{}.{cluster}", region(scope))

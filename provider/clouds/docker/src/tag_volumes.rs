@@ -4,7 +4,7 @@
 //! volume only once per name, so concurrent callers agree on one.
 //!
 //! The owner of an anchor is the `claim` volume with the highest version; a new owner creates the next version and deletes the
-//! previous ones. The `finished` and `protected` volumes apply to all owners.
+//! previous ones. The `finished`, `restoring` and `protected` volumes apply to all owners.
 
 use clouds::tags::{self, Tags};
 use clouds::{AnchorResource, AnchorTag, Error, OwnershipId, Result, Scope};
@@ -19,6 +19,8 @@ use super::volumes::{create, delete, delete_all};
 const OWNER: &str = "claim";
 /// Type of the volume that marks an anchor as created completely.
 const FINISHED: &str = "finished";
+/// Type of the volume that marks an unfinished restore.
+const RESTORING: &str = "restoring";
 /// Type of the volume that protects an anchor from deletion.
 const PROTECTED: &str = "protected";
 /// Type of the volume with the user's tags of an anchor, as labels.
@@ -46,6 +48,7 @@ pub(crate) struct ObjectTags {
     pub(crate) ownership_id: Option<String>,
     owner_version: u32,
     pub(crate) finished: bool,
+    pub(crate) restoring: bool,
     pub(crate) protected: bool,
     /// The user's tags. `None` if they never changed; the anchor's own labels then apply.
     pub(crate) tags: Option<Tags>,
@@ -78,6 +81,7 @@ impl TaggedObject {
         }
         let has = |tag_type: &str| own.iter().any(|volume| volume.labels.get(TAG_TYPE).is_some_and(|other| other == tag_type));
         current.finished = has(FINISHED);
+        current.restoring = has(RESTORING);
         current.protected = has(PROTECTED);
         current
     }
@@ -112,13 +116,20 @@ pub(crate) async fn set_tag(docker: &Docker, anchor: &AnchorResource, object: &T
             let outdated = volumes.iter().filter(|volume| object.has(volume));
             delete_all(docker, outdated.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(OWNER))).await
         }
-        AnchorTag::Finished => set_flag(docker, object, FINISHED).await,
-        AnchorTag::Protected(true) => set_flag(docker, object, PROTECTED).await,
-        AnchorTag::Protected(false) => {
-            let own = volumes.iter().filter(|volume| object.has(volume));
-            delete_all(docker, own.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(PROTECTED))).await
+        AnchorTag::Finished => {
+            set_flag(docker, object, FINISHED).await?;
+            clear_flag(docker, object, &volumes, RESTORING).await
         }
+        AnchorTag::Restoring(true) => set_flag(docker, object, RESTORING).await,
+        AnchorTag::Restoring(false) => clear_flag(docker, object, &volumes, RESTORING).await,
+        AnchorTag::Protected(true) => set_flag(docker, object, PROTECTED).await,
+        AnchorTag::Protected(false) => clear_flag(docker, object, &volumes, PROTECTED).await,
     }
+}
+
+async fn clear_flag(docker: &Docker, object: &TaggedObject, volumes: &[Volume], flag: &str) -> Result<()> {
+    let own = volumes.iter().filter(|volume| object.has(volume));
+    delete_all(docker, own.filter(|volume| volume.labels.get(TAG_TYPE).map(String::as_str) == Some(flag))).await
 }
 
 async fn set_flag(docker: &Docker, object: &TaggedObject, flag: &str) -> Result<()> {

@@ -47,7 +47,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         dns: Support::Supported,
         firewall: Support::Supported,
         durable_backups: Support::Supported,
-        etcd_snapshots: Support::Supported,
+        bucket_security: Support::Supported,
         existing_networks: Support::Supported,
         private_topology: Support::Supported,
         published_ports: Support::Unsupported("Load balancers on AWS have their own addresses and listen on ports 80 and 443."),
@@ -58,10 +58,11 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         cloud_integration: Support::Supported,
         rebuilds_machines: false,
     },
+    list_command: |bucket, folder| format!("aws s3 ls --recursive s3://{bucket}/{folder}"),
     // EC2 accepts more characters than the APIs of Elastic Load Balancing and IAM, which take `[\p{L}\p{Z}\p{N}_.:/=+\-@]*`.
     tag_rules: Some(TagRules {
-        // An object can have 50 tags. The provider sets up to 15 itself.
-        max_count: 35,
+        // An object can have 50 tags. The provider sets up to 17 itself.
+        max_count: 33,
         max_key_length: 127,
         max_value_length: 256,
         reserved_keys: &[DISPLAY_TAG],

@@ -23,10 +23,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "On Docker, a backup store is a container with one volume: it has no TLS, encryption, versioning, lifecycle rules \
              or replicas. Everyone who can use the Docker engine can read its keys.",
         ),
-        etcd_snapshots: Support::Unsupported(
-            "The secrets of the cluster are stored with its snapshots, and backup stores on Docker have no encryption to protect \
-             them.",
-        ),
+        bucket_security: Support::Unsupported("On Docker, a bucket is a local directory, without an account or a KMS key."),
         existing_networks: Support::Unsupported("On Docker, the provider creates a network for each region."),
         private_topology: Support::Unsupported(
             "On Docker, nodes have no public addresses, and load balancers publish ports on the host.",
@@ -41,6 +38,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         cloud_integration: Support::Unsupported("A Docker engine has no cloud controller manager and no IAM roles."),
         rebuilds_machines: true,
     },
+    list_command: |bucket, folder| format!("cd '{bucket}' && find {folder}* -type f"),
     tag_rules: Some(TagRules {
         max_count: usize::MAX,
         max_key_length: usize::MAX,

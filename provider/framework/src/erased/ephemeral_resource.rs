@@ -78,7 +78,11 @@ impl<R: EphemeralResource> ErasedEphemeralResource<R::ProviderData> for Ephemera
             match self.open_and_check(&request_cx, &config).await {
                 // An error would prevent the destroy, which may not need the data. Warn, and return null for the computed
                 // attributes.
-                Err(errors) if terraform_command::is_destroy() && !request_cx.stop.is_cancelled() => {
+                Err(errors)
+                    if request_cx.destroys_despite_errors
+                        && terraform_command::is_destroy()
+                        && !request_cx.stop.is_cancelled() =>
+                {
                     let without_data = plan::with_defaults(&self.block, &config);
                     Ok(((without_data, EncodedLease::default()), errors.into_warnings()))
                 }
@@ -125,7 +129,7 @@ struct Call<P> {
 
 impl<P> Call<P> {
     fn new(request_cx: &RequestContext<P>, verb: &str, timeout: Duration, advice: &'static str) -> Self {
-        let RequestContext { provider_data, stop, type_name } = request_cx;
+        let RequestContext { provider_data, stop, type_name, .. } = request_cx;
         let cx = ReadContext {
             provider_data: Arc::clone(provider_data),
             stop: stop.clone(),

@@ -116,7 +116,10 @@ impl<R: Resource> ResourceAdapter<R> {
             Ok(response) => return PlanResponse { diagnostics, ..response },
             Err(errors) => errors,
         };
-        if let Some(placeholder) = self.placeholder_plan(&cx, &request_cx.type_name, &request, &errors) {
+        if request_cx.destroys_despite_errors
+            && terraform_command::is_destroy()
+            && let Some(placeholder) = self.placeholder_plan(&cx, &request, &errors)
+        {
             diagnostics.extend(errors.into_warnings());
             return PlanResponse { diagnostics, ..placeholder };
         }
@@ -124,13 +127,12 @@ impl<R: Resource> ResourceAdapter<R> {
         PlanResponse { diagnostics, ..PlanResponse::default() }
     }
 
-    /// Returns a placeholder for a plan that has failed, if Terraform is about to discard that plan: see `terraform_command`.
+    /// Returns a placeholder for a plan that has failed, and that Terraform discards because it destroys the resource.
     ///
     /// The placeholder contains the errors. If Terraform applies it after all, the apply fails with them.
     fn placeholder_plan(
         &self,
         cx: &PlanContext<R::ProviderData>,
-        type_name: &str,
         request: &PlanRequest,
         errors: &Diagnostics,
     ) -> Option<PlanResponse> {
@@ -140,13 +142,6 @@ impl<R: Resource> ResourceAdapter<R> {
         }
         let planned = plan::propose(&self.block, prior, config);
         let requires_replace = self.requires_replace(cx, prior, &planned);
-        // A destroy discards every plan that gets here. `-replace` discards only in-place updates, so errors of a create or of a
-        // required replacement stay errors, for example to enforce deletion protection.
-        let is_in_place = !prior.is_null() && requires_replace.is_empty();
-        let is_discarded = terraform_command::is_destroy() || (is_in_place && terraform_command::is_replacement_of(type_name));
-        if !is_discarded {
-            return None;
-        }
         let private = private::encode_placeholder(&request.private, errors.iter().map(ToString::to_string).collect()).ok()?;
         Some(PlanResponse { planned, private, requires_replace, diagnostics: Diagnostics::new() })
     }
@@ -250,8 +245,8 @@ impl<R: Resource> ResourceAdapter<R> {
         let plan_errors = private::decode_errors(&request.private);
         if !plan_errors.is_empty() {
             let detail = format!(
-                "{}\n\nThis resource was not changed. The plan showed this error as a warning, because the provider could not tell \
-                 whether `-replace` applied to this resource or to another of the same type. Fix the error above, then apply again.",
+                "{}\n\nThis resource was not changed. The plan showed this error as a warning, because the provider took the \
+                 command for a destroy. Fix the error above, then apply again.",
                 plan_errors.join("\n")
             );
             return Err(Diagnostic::error("The planned change is not possible").detail(detail).into());

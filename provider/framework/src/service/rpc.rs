@@ -150,7 +150,7 @@ impl<P: Provider> provider_server::Provider for Service<P> {
         };
         let (Ok(mut diagnostics) | Err(mut diagnostics)) = result;
         // A destroy does not use the configuration, so an invalid one must not prevent it.
-        if diagnostics.has_errors() && terraform_command::is_destroy() {
+        if P::DESTROYS_DESPITE_ERRORS && diagnostics.has_errors() && terraform_command::is_destroy() {
             diagnostics = diagnostics.into_warnings();
         }
         Ok(Response::new(tfplugin5::validate_resource_type_config::Response {

@@ -57,7 +57,7 @@ impl<'a> View<'a> {
         if !action.deletes() {
             self.contact(&machines)?;
         }
-        machines.sort_by_key(|machine| (&machine.node.pool, machine.is_healthy_voter(), machine.serves()));
+        machines.sort_by_key(|machine| (&machine.node.pool, machine.is_healthy_voter(), machine.serves(), machine.is_target));
         let Some(&first) = machines.first() else { return Continue(()) };
         machines.retain(|machine| machine.node.pool == first.node.pool);
         if !action.reboots() && !action.deletes() {

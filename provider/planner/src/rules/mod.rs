@@ -68,6 +68,7 @@ fn change(view: &View<'_>) -> Rule {
     settings::enable_integration(view)?;
     settings::set_trust(view)?;
     versions::prepare_for_talos(view)?;
+    versions::resume_upgrade(view)?;
 
     // Full redundancy before anything reboots.
     control_plane::resize_and_replace(view)?;
@@ -77,6 +78,8 @@ fn change(view: &View<'_>) -> Rule {
     settings::change_disks(view)?;
     versions::upgrade_talos(view)?;
     versions::upgrade_kubernetes(view)?;
+    settings::configure_control_plane(view)?;
+    workers::recreate_lost(view)?;
     settings::configure(view)?;
 
     // New workers start with the specified versions, and serve before the old ones go.

@@ -3,8 +3,8 @@
 use std::ops::ControlFlow::Continue;
 
 use super::guards::Rule;
-use super::settings::{configure_machines, needs_initialization};
-use crate::observation::{ConfigChange, Etcd, Issuer, Machine, Power};
+use super::settings::configure_machines;
+use crate::observation::{ConfigChange, Etcd, Issuer, Machine, Power, Task};
 use crate::step::Action;
 use crate::view::View;
 
@@ -34,11 +34,11 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
     let responding: Vec<&Machine> = view.all().filter(is_usable).filter(|machine| machine.responds()).collect();
     let expected: Vec<&Machine> = view.staying().filter(is_usable).filter(|machine| !machine.responds()).collect();
     let half = view.observed.voters() / 2;
-    if responding.len() > half {
-        view.together(Action::Verify, responding.iter().copied().filter(|machine| !machine.is_healthy_voter()))?;
-    }
+    // A machine that responds may not be a member, least of all one that goes.
     if responding.len() + expected.len() > half {
         view.contact(&expected)?;
+        view.together(Action::Verify, view.staying().filter(is_usable).filter(|machine| !machine.is_healthy_voter()))?;
+        view.together(Action::Verify, responding.into_iter().filter(|machine| !machine.is_healthy_voter()))?;
     }
     view.wait_for(view.all().filter(|machine| machine.is_voter() && !machine.responds()))
 }
@@ -64,7 +64,10 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
     };
     let unfinished: Vec<&Machine> = machines.filter(is_unfinished).filter(|machine| !machine.is_dead()).collect();
     view.contact(&unfinished)?;
-    let (outdated, current): (Vec<_>, Vec<_>) = unfinished.into_iter().partition(|machine| can_configure(view, machine));
+    // The config may be why a pool has lost a worker. Its replacement tries it first.
+    let short: Vec<_> = view.lost().filter(|node| !node.is_control_plane()).map(|node| &node.pool).collect();
+    let is_due = |machine: &&Machine| can_configure(view, machine) && !(machine.serves() && short.contains(&&machine.node.pool));
+    let (outdated, current): (Vec<_>, Vec<_>) = unfinished.into_iter().partition(is_due);
     view.together(Action::Verify, current)?;
     configure_machines(view, outdated.into_iter())
 }
@@ -72,16 +75,17 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
 /// Returns whether a machine needs the specified config, and can get it before its turn.
 fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     // A worker that serves is not broken, and a reboot has to wait for full redundancy.
-    let is_relied_on = match machine.etcd {
-        None => machine.serves(),
-        Some(_) => {
-            let (healthy, voters) = (view.observed.healthy_voters(), view.observed.voters());
-            machine.is_healthy_voter() && voters > 1 && healthy - 1 <= voters / 2
-        }
+    let is_relied_on = if machine.is_control_plane() {
+        let (healthy, voters) = (view.observed.healthy_voters(), view.observed.voters());
+        machine.is_healthy_voter() && voters > 1 && healthy - 1 <= voters / 2
+    } else {
+        machine.serves()
     };
+    // The cloud controller manager must not start while nodes lack what it finds them by.
+    let starts_controller_early = machine.needs_initialization && !view.has_completed(Task::InitializeNodes);
     machine.config != ConfigChange::None
         && machine.accepts_config
         && machine.issuer == Issuer::Current
         && !(machine.pending_change().may_reboot() && is_relied_on)
-        && !needs_initialization(view)
+        && !starts_controller_early
 }

@@ -14,34 +14,36 @@ pub(super) fn enable_integration(view: &View<'_>) -> Rule {
     for issuer in [Issuer::Accepted, Issuer::Current] {
         view.roll(Action::SetIssuer(issuer), view.all().filter(|machine| machine.issuer < issuer))?;
     }
-    if needs_initialization(view) { view.once(Task::InitializeNodes) } else { Continue(()) }
-}
-
-/// Returns whether nodes lack what the cloud controller manager finds them by. Until then, no machine config may start it.
-pub(super) fn needs_initialization(view: &View<'_>) -> bool {
-    !view.has_completed(Task::InitializeNodes) && view.all().any(|machine| machine.needs_initialization)
+    if view.all().any(|machine| machine.needs_initialization) { view.once(Task::InitializeNodes) } else { Continue(()) }
 }
 
 pub(super) fn set_trust(view: &View<'_>) -> Rule {
+    // Before the control plane drops the old CAs, after which nothing shows that it is due.
+    if matches!(view.rotation, Rotation::ReplacingWorkers | Rotation::Dropping) {
+        view.once(Task::RestartPods)?;
+    }
     let differs = |machine: &&Machine| machine.trust != view.trust_of(machine);
     view.roll(Action::SetTrust, view.all().filter(|machine| machine.is_control_plane()).filter(differs))?;
     view.roll(Action::SetTrust, view.staying().filter(differs))?;
     // Until it goes, a worker has to stay in the cluster.
-    view.roll(Action::SetTrust, view.all().filter(|machine| machine.trust == Trust::Old && machine.responds()))?;
-    if matches!(view.rotation, Rotation::ReplacingWorkers | Rotation::Dropping) {
-        view.once(Task::RestartPods)
-    } else {
-        Continue(())
-    }
+    view.roll(Action::SetTrust, view.all().filter(|machine| machine.trust == Trust::Old && machine.responds()))
 }
 
 pub(super) fn change_disks(view: &View<'_>) -> Rule {
     view.roll(Action::ChangeDisk, view.staying().filter(|machine| machine.disk != Disk::Current))
 }
 
+/// Nothing says that a change concerns a dead node whose config is unknown.
+fn configurable<'a>(view: &View<'a>) -> impl Iterator<Item = &'a Machine> {
+    view.staying().filter(|machine| !machine.is_dead() || machine.config != ConfigChange::Unknown)
+}
+
+pub(super) fn configure_control_plane(view: &View<'_>) -> Rule {
+    configure_machines(view, configurable(view).filter(|machine| machine.is_control_plane()))
+}
+
 pub(super) fn configure(view: &View<'_>) -> Rule {
-    // Nothing says that a change concerns a dead node whose config is unknown.
-    configure_machines(view, view.staying().filter(|machine| !machine.is_dead() || machine.config != ConfigChange::Unknown))?;
+    configure_machines(view, configurable(view))?;
     view.together(Action::Label, view.staying().filter(|machine| machine.has_other_labels))
 }
 

@@ -66,15 +66,33 @@ pub(super) fn prepare_for_talos(view: &View<'_>) -> Rule {
     if needs_upgrade { upgrade_kubernetes(view) } else { Continue(()) }
 }
 
+/// Completes an upgrade that has reached all API servers, if no control-plane node stays that would show it as incomplete. New
+/// nodes do not update the manifests.
+pub(super) fn resume_upgrade(view: &View<'_>) -> Rule {
+    let specified = &view.spec.kubernetes;
+    let lags = |machine: &Machine| machine.is_control_plane() && runs(machine, Component::Kubelet, |it| it < specified);
+    let has_begun = view.oldest_api_server().is_some_and(|(_, oldest)| oldest == specified);
+    if has_begun && view.all().any(lags) && !view.staying().any(lags) {
+        upgrade_components(view, Machine::is_control_plane)
+    } else {
+        Continue(())
+    }
+}
+
 pub(super) fn upgrade_talos(view: &View<'_>) -> Rule {
     let action = if view.spec.rebuilds_machines { Action::Rebuild } else { Action::UpgradeTalos };
     view.roll(action, view.staying().filter(|machine| view.needs_installation(machine) || view.needs_secrets(machine)))
 }
 
-/// The steps of `talosctl upgrade-k8s` (`pkg/cluster/kubernetes` of Talos).
 pub(super) fn upgrade_kubernetes(view: &View<'_>) -> Rule {
+    upgrade_components(view, |_| true)
+}
+
+/// The steps of `talosctl upgrade-k8s` (`pkg/cluster/kubernetes` of Talos).
+fn upgrade_components(view: &View<'_>, includes: fn(&Machine) -> bool) -> Rule {
     let differs = |version: &Version| *version != view.spec.kubernetes;
-    let outdated: Vec<&Machine> = staying_or_voting(view).filter(|machine| machine.components.values().any(differs)).collect();
+    let outdated: Vec<&Machine> =
+        staying_or_voting(view).filter(|machine| includes(machine) && machine.components.values().any(differs)).collect();
     if outdated.is_empty() {
         return Continue(());
     }

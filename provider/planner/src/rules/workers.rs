@@ -3,7 +3,7 @@
 use std::ops::ControlFlow::{Break, Continue};
 
 use super::guards::Rule;
-use crate::observation::{Disk, Machine, Power};
+use crate::observation::{ConfigChange, Disk, Machine, Power};
 use crate::spec::{Pool, PoolName};
 use crate::step::{Action, Removal, Step};
 use crate::view::{Fate, View};
@@ -33,6 +33,13 @@ pub(super) fn restore_capacity(view: &View<'_>) -> Rule {
         view.create(view.missing().filter(|node| node.pool == *name))?;
         replace_some(view, name, pool, |machine| !machine.serves())
     })
+}
+
+/// Recreates the lost workers of pools whose machine config changes. That config may be why they were lost, and each apply would
+/// then break one more.
+pub(super) fn recreate_lost(view: &View<'_>) -> Rule {
+    let changes = |pool: &PoolName| view.staying().any(|it| it.node.pool == *pool && it.config != ConfigChange::None);
+    view.create(view.lost().filter(|node| changes(&node.pool)).cloned())
 }
 
 /// Creates the workers that are missing, and replaces outdated ones that are down.

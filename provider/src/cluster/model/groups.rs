@@ -2,8 +2,7 @@
 
 use tf_provider::{Model, Value};
 
-use super::WorkerPool;
-use crate::cluster::validators;
+use super::validators;
 
 type Validation = Result<(), String>;
 
@@ -40,16 +39,6 @@ pub(crate) struct Autoscaling {
     /// deleted.
     #[attr(required, validate = validators::worker_count)]
     pub(crate) max: Value<i64>,
-}
-
-impl WorkerPool {
-    /// Returns whether the cloud launches the pool's nodes, or `None` if that is unknown.
-    pub(crate) fn has_groups(&self) -> Option<bool> {
-        if self.spot.is_known() || self.autoscaling.is_known() {
-            return Some(true);
-        }
-        (self.spot.is_null() && self.autoscaling.is_null()).then_some(false)
-    }
 }
 
 fn instance_types(names: &[Value<String>]) -> Validation {

@@ -1,6 +1,6 @@
 //! etcd calls of the machine service.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use proto::talos::machine as wire;
 
@@ -24,10 +24,14 @@ pub struct EtcdMember {
 impl EtcdMember {
     /// Returns whether this is the member of the node with this spec. A member has no name until it starts, and a node can have
     /// another name or address after a reboot.
-    pub(crate) fn belongs_to(&self, spec: &EtcdSpec) -> bool {
-        let address = |url: &String| url.strip_prefix("https://")?.parse::<SocketAddr>().ok().map(|address| address.ip());
-        self.name == spec.name
-            || self.peer_urls.iter().filter_map(address).any(|address| spec.advertised_addresses.contains(&address))
+    pub fn belongs_to(&self, spec: &EtcdSpec) -> bool {
+        self.name == spec.name || spec.advertised_addresses.iter().any(|address| self.has_address(*address))
+    }
+
+    /// Returns whether other members reach it at this address.
+    pub fn has_address(&self, address: IpAddr) -> bool {
+        let mut peers = self.peer_urls.iter().filter_map(|url| url.strip_prefix("https://")?.parse::<SocketAddr>().ok());
+        peers.any(|peer| peer.ip() == address)
     }
 }
 
@@ -42,6 +46,13 @@ pub struct EtcdStatus {
     pub learner: bool,
     /// The errors that it reports.
     pub errors: Vec<String>,
+}
+
+impl EtcdStatus {
+    /// Returns whether the member votes and knows the leader. A full database does not count: all members report it.
+    pub fn votes(&self) -> bool {
+        self.leader != 0 && !self.learner && self.errors.iter().all(|error| error.contains("alarm:NOSPACE"))
+    }
 }
 
 impl Client {

@@ -62,6 +62,12 @@ impl Identity {
         Ok(Self::new(bundle.kubernetes.crt.clone(), admin.crt, admin.key))
     }
 
+    /// Returns an identity that also accepts servers with a certificate of this CA.
+    pub fn also_trusting(self, ca_pem: &str) -> Result<Self, IdentityError> {
+        certificates(ca_pem, "certificate authority")?;
+        Ok(Self { ca: format!("{}\n{ca_pem}", self.ca.trim_end()), ..self })
+    }
+
     /// Connects to `address`, like `HOST:PORT` or `[IPV6]:PORT`, and returns when the server's certificate expires. Returns an
     /// error if it has already expired. Callers must set a timeout.
     pub async fn server_certificate_expiry(&self, address: &str) -> io::Result<Option<OffsetDateTime>> {

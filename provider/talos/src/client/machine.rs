@@ -15,7 +15,7 @@ pub struct Service {
     pub id: String,
     /// The state, like `Running` or `Preparing`.
     pub state: String,
-    /// Whether its last health check was successful.
+    /// Whether it runs and its last health check was successful.
     pub healthy: bool,
     /// The message of the last event.
     pub message: String,
@@ -23,6 +23,8 @@ pub struct Service {
     pub changed_at: Option<Timestamp>,
     /// Since when the service runs, by the clock of the node. `None` if it does not run.
     pub running_since: Option<Timestamp>,
+    /// When its process has exited since the service was started or last healthy, oldest first. Talos restarts it forever.
+    pub exits: Vec<Timestamp>,
 }
 
 /// Talos' name of the volume with the data of etcd.
@@ -45,11 +47,16 @@ impl From<wire::ServiceInfo> for Service {
         let timestamp = |event: &wire::ServiceEvent| event.ts.as_ref().map(|time| (time.seconds, time.nanos));
         // Health checks are events of a running service too.
         let running_since = events.iter().rev().take_while(|event| event.state == RUNNING).last().and_then(timestamp);
+        let is_healthy = service.state == RUNNING && service.health.is_some_and(|health| health.healthy && !health.unknown);
+        let recent = events.rsplit(|event| event.state == "Preparing" || event.msg == "Health check successful").next();
+        let exits = recent.unwrap_or_default().iter().filter(|event| event.msg.contains("going to restart"));
+        let exits = exits.filter_map(timestamp).collect();
         let last = events.pop().unwrap_or_default();
         Self {
             id: service.id,
             state: service.state,
-            healthy: service.health.is_some_and(|health| health.healthy && !health.unknown),
+            healthy: is_healthy,
+            exits,
             changed_at: timestamp(&last),
             running_since,
             message: last.msg,
@@ -84,6 +91,18 @@ impl Client {
             .machine(CALL, Retry::No, |mut api| {
                 let request = wire::ServiceStartRequest { id: id.to_owned() };
                 async move { Ok(api.service_start(self.request(request)).await?.into_inner()) }
+            })
+            .await?;
+        self.single_message(CALL, response.messages).map(drop)
+    }
+
+    /// Stops a service and starts it again.
+    pub(crate) async fn restart_service(&self, id: &str) -> Result<(), Error> {
+        const CALL: &str = "ServiceRestart";
+        let response = self
+            .machine(CALL, Retry::No, |mut api| {
+                let request = wire::ServiceRestartRequest { id: id.to_owned() };
+                async move { Ok(api.service_restart(self.request(request)).await?.into_inner()) }
             })
             .await?;
         self.single_message(CALL, response.messages).map(drop)

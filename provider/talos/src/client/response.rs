@@ -36,6 +36,7 @@ messages!(
     Reset,
     ServiceList,
     ServiceStart,
+    ServiceRestart,
     Upgrade,
     Version,
 );

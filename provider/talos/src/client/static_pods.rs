@@ -1,12 +1,12 @@
 //! The static pods of the control plane, as a node itself reports them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1 as corev1;
 use proto::talos::{common::ContainerDriver, machine as wire};
 use serde::{Deserialize, de::DeserializeOwned};
 
-use super::{Client, Error, ErrorKind, node::Retry};
+use super::{Client, Error, ErrorKind, logs::POD_NAMESPACE, node::Retry};
 use crate::kubernetes::{PodStatus, PodVersions};
 
 /// The component that serves the Kubernetes API.
@@ -16,9 +16,6 @@ const API_SERVER_CONFIG: &str = "APIServerConfigs.kubernetes.talos.dev";
 
 /// The COSI namespace of the resources that describe static pods.
 const NAMESPACE: &str = "controlplane";
-
-/// The containerd namespace of pods.
-const POD_NAMESPACE: &str = "k8s.io";
 
 /// The components that run as static pods, with the COSI resources that describe them.
 const COMPONENTS: [(&str, &str); 3] = [
@@ -50,6 +47,14 @@ struct ApiServerSpec {
 #[derive(Deserialize)]
 struct FilesSpec {
     version: String,
+}
+
+/// The containers of a component.
+#[derive(Default)]
+pub(crate) struct Containers {
+    /// The IDs of those that have exited. The kubelet deletes all but the last one of each pod.
+    pub(crate) exited: BTreeSet<String>,
+    pub(crate) is_running: bool,
 }
 
 impl Client {
@@ -123,8 +128,14 @@ impl Client {
         Ok(false)
     }
 
-    /// Returns the IDs of the containers of a pod in `kube-system` that have exited. The kubelet deletes all but the last one.
-    pub async fn exited_containers(&self, pod: &str) -> Result<Vec<String>, Error> {
+    /// Returns whether the description of the API server has changed since the boot.
+    pub(crate) async fn has_api_server_changed(&self) -> Result<bool, Error> {
+        Ok(self.component_spec::<ComponentSpec>(API_SERVER_CONFIG, API_SERVER).await?.1 != "1")
+    }
+
+    /// Returns the containers of each component. Fails with [`ErrorKind::NotFound`] if the kubelet deletes any container
+    /// meanwhile.
+    pub(crate) async fn component_containers(&self) -> Result<BTreeMap<&'static str, Containers>, Error> {
         const CALL: &str = "Containers";
         let response = self
             .machine(CALL, Retry::Yes, |mut api| {
@@ -133,41 +144,14 @@ impl Client {
                 async move { Ok(api.containers(self.request(request)).await?.into_inner()) }
             })
             .await?;
-        let prefix = format!("kube-system/{pod}:");
-        let has_exited =
-            |container: &wire::ContainerInfo| container.id.starts_with(&prefix) && container.status == "CONTAINER_EXITED";
-        let containers = self.single_message(CALL, response.messages)?.containers;
-        Ok(containers.into_iter().filter(has_exited).map(|container| container.id).collect())
-    }
-
-    /// Returns the last line that a container has logged. `container` is an ID from [`Client::exited_containers`].
-    pub async fn last_log_line(&self, container: &str) -> Result<Option<String>, Error> {
-        const CALL: &str = "Logs";
-        let chunks = self
-            .machine(CALL, Retry::Yes, |mut api| {
-                let request = wire::LogsRequest {
-                    namespace: POD_NAMESPACE.to_owned(),
-                    id: container.to_owned(),
-                    driver: ContainerDriver::Cri.into(),
-                    follow: false,
-                    tail_lines: 10,
-                };
-                async move {
-                    let mut stream = api.logs(self.request(request)).await?.into_inner();
-                    let mut chunks = Vec::new();
-                    while let Some(chunk) = stream.message().await? {
-                        chunks.push(chunk);
-                    }
-                    Ok(chunks)
-                }
-            })
-            .await?;
-        let mut log = Vec::new();
-        for chunk in chunks {
-            self.check_metadata(CALL, chunk.metadata.as_ref())?;
-            log.extend_from_slice(&chunk.bytes);
-        }
-        Ok(String::from_utf8_lossy(&log).lines().map(message).rfind(|line| !line.is_empty()).map(str::to_owned))
+        let all = self.single_message(CALL, response.messages)?.containers;
+        let containers = |component: &str| {
+            let prefix = format!("kube-system/{component}-");
+            let own = all.iter().filter(|container| container.name == component && container.id.starts_with(&prefix));
+            let (exited, others): (Vec<_>, Vec<_>) = own.partition(|container| container.status == "CONTAINER_EXITED");
+            Containers { exited: exited.iter().map(|container| container.id.clone()).collect(), is_running: !others.is_empty() }
+        };
+        Ok(COMPONENTS.into_iter().map(|(component, _)| (component, containers(component))).collect())
     }
 }
 
@@ -181,15 +165,6 @@ fn listens(sockets: &str, port: u16) -> bool {
     })
 }
 
-/// Returns the message of a line in a container's log, such as `2026-01-02T03:04:05Z stderr F Error: unknown flag`.
-fn message(line: &str) -> &str {
-    let mut fields = line.splitn(4, ' ');
-    match (fields.next(), fields.next(), fields.next(), fields.next()) {
-        (Some(_), Some("stdout" | "stderr"), Some(_), Some(message)) => message.trim(),
-        _ => line.trim(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -201,12 +176,5 @@ mod tests {
         assert!(listens(sockets, 6443));
         assert!(!listens(sockets, 7445), "a connection");
         assert!(!listens(sockets, 2379));
-    }
-
-    #[test]
-    fn removes_the_prefix_of_log_lines() {
-        let line = "2026-12-24T03:02:03.452191792Z stderr F Error: unknown flag: --no-such-flag";
-        assert_eq!(message(line), "Error: unknown flag: --no-such-flag");
-        assert_eq!(message("panic: no prefix"), "panic: no prefix");
     }
 }

@@ -1,8 +1,11 @@
-//! Recognizes configs that install a CNI.
+//! Recognizes configs that install a CNI, and how it gets the addresses of pods.
 
 use crate::value::ConfigValue;
 
-use super::MachineConfig;
+use super::{Component, MachineConfig};
+
+/// Default of `--node-cidr-mask-size` for IPv4.
+const NODE_MASK: u8 = 24;
 
 /// Strings that occur only in manifests that install a CNI, because it puts its plugin and config on the host.
 const CNI_MARKERS: [&str; 4] = ["/opt/cni/bin", "/etc/cni/net.d", "cni-conf", "cni-exclusive"];
@@ -16,17 +19,43 @@ impl MachineConfig {
     pub fn installs_cni(&self) -> bool {
         let documents = self.documents();
         let name = documents.cluster_text(&["network", "cni", "name"]).unwrap_or_default();
-        // Since v1.14, flannel is installed only if it has a document.
-        let uses_separate_documents = documents.get("KubeClusterConfig").is_some();
-        let flannel = if uses_separate_documents {
-            documents.get("KubeFlannelCNIConfig").is_some()
-        } else {
-            name.is_empty() || name == "flannel"
-        };
         let urls = documents.cluster(&["network", "cni", "urls"]).and_then(ConfigValue::as_list).unwrap_or_default();
         let custom = name == "custom" && !urls.is_empty();
         let installs_cni = |manifest: &str| CNI_MARKERS.iter().any(|marker| manifest.contains(marker));
         let names_cni = |text: &str| CNI_NAMES.iter().any(|name| text.to_lowercase().contains(name));
-        flannel || custom || documents.inline_manifests().any(installs_cni) || documents.external_manifests().any(names_cni)
+        self.installs_flannel()
+            || custom
+            || documents.inline_manifests().any(installs_cni)
+            || documents.external_manifests().any(names_cni)
+    }
+
+    fn installs_flannel(&self) -> bool {
+        let documents = self.documents();
+        // Since v1.14, flannel is installed only if it has a document.
+        if documents.get("KubeClusterConfig").is_some() {
+            return documents.get("KubeFlannelCNIConfig").is_some();
+        }
+        matches!(documents.cluster_text(&["network", "cni", "name"]), None | Some("" | "flannel"))
+    }
+
+    /// Returns the prefix length of the IPv4 block that each node needs for its pods, by the config of a control-plane node.
+    /// `None` unless the CNI is known to use these blocks: flannel, or Cilium with the IPAM mode `kubernetes`.
+    pub fn node_mask(&self) -> Option<u8> {
+        let documents = self.documents();
+        let is_ipam_mode = |line: &str| line.trim().strip_prefix("ipam:").is_some_and(|mode| mode.contains("kubernetes"));
+        if !self.installs_flannel() && !documents.inline_manifests().flat_map(str::lines).any(is_ipam_mode) {
+            return None;
+        }
+        let argument = |name: &str| Component::ControllerManager.settings(documents)?.1.at(&["extraArgs", name]);
+        if argument("allocate-node-cidrs").is_some_and(|value| value.as_text() == Some("false") || value.as_bool() == Some(false))
+        {
+            return None;
+        }
+        let mask = argument("node-cidr-mask-size-ipv4").or_else(|| argument("node-cidr-mask-size"));
+        match mask.or_else(|| documents.get("KubeNetworkConfig")?.at(&["nodeCIDRMaskSizeIPv4"])) {
+            None => Some(NODE_MASK),
+            Some(ConfigValue::Number(digits)) => digits.parse().ok(),
+            Some(value) => value.as_text()?.parse().ok(),
+        }
     }
 }

@@ -37,7 +37,8 @@ const ACCEPTED_CAS: (Kind, &[&str]) = (Some("KubeAPIServerCAConfig"), &["accepte
 /// The document with the keys for secrets in etcd, since contract v1.14.
 const ENCRYPTION: &str = "KubeEtcdEncryptionConfig";
 
-/// CIDR blocks. A patch can add one of the other IP family, but must keep the existing one.
+/// CIDR blocks. A patch can add one of the other IP family, after the existing one: the first decides the primary IP
+/// family, and the API server exits unless its node has an address of that family.
 const CIDR_BLOCKS: &[(Kind, &[&str])] = &[
     (None, &["cluster", "network", "podSubnets"]),
     (None, &["cluster", "network", "serviceSubnets"]),
@@ -75,6 +76,11 @@ pub enum ImmutableFieldError {
         "a patch removes the cluster's CIDR block from `{0}`. Keep it in the list, and add only CIDR blocks of the other IP family."
     )]
     CidrBlock(String),
+    /// The order of the CIDR blocks.
+    #[error(
+        "a patch puts another CIDR block before the cluster's in `{0}`. The first one must have the IP family of the nodes' addresses. Move the cluster's CIDR block to the start of the list."
+    )]
+    CidrOrder(String),
     /// A Kubernetes image.
     #[error(
         "a patch changes the version of `{0}` or removes it. Use an image with the tag `{1}`, the cluster's Kubernetes version."
@@ -100,6 +106,10 @@ pub(super) fn check(before: &Documents, after: &Documents) -> Result<(), Immutab
     for (kind, path) in CIDR_BLOCKS {
         if !keeps_elements(before, after, (*kind, path)) {
             return Err(ImmutableFieldError::CidrBlock(location(*kind, path)));
+        }
+        let first = |documents| at(documents, *kind, path)?.as_list()?.first()?.as_text();
+        if first(before).is_some() && first(after) != first(before) {
+            return Err(ImmutableFieldError::CidrOrder(location(*kind, path)));
         }
     }
     for (kind, path) in IMAGES {

@@ -164,12 +164,12 @@ impl Context<'_> {
 }
 
 /// Workers get certificates of certificate authorities without their keys.
-fn certificate_and_key(pair: &CertificateAndKey, with_key: bool) -> ConfigValue {
+pub(super) fn certificate_and_key(pair: &CertificateAndKey, with_key: bool) -> ConfigValue {
     let key = if with_key { base64(&pair.key) } else { ConfigValue::text("") };
     value!({ "crt": base64(&pair.crt), "key": key })
 }
 
-fn base64(text: &str) -> ConfigValue {
+pub(super) fn base64(text: &str) -> ConfigValue {
     ConfigValue::text(STANDARD.encode(text.as_bytes()))
 }
 

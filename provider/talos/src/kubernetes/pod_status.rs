@@ -81,7 +81,10 @@ impl KubernetesClient {
             let waiting = PodStatus::from(pod.status?).waiting?;
             Some(format!("pod `{}`: {waiting}", pod.metadata.name?))
         };
-        Ok(pods.into_iter().filter_map(describe).collect())
+        let mut reasons: Vec<String> = pods.into_iter().filter_map(describe).collect();
+        // The other pods usually wait for these.
+        reasons.sort_by_key(|reason| !reason.contains("ImagePull"));
+        Ok(reasons)
     }
 }
 

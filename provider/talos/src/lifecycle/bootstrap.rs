@@ -9,6 +9,7 @@ use tokio::{
 
 use super::{
     Error, Operation,
+    crashes::{ETCD, Watch},
     wait::{CALL_TIMEOUT, Check, RetryPolicy, first_few},
 };
 use crate::client::{self, ErrorKind};
@@ -86,7 +87,7 @@ impl Operation<'_> {
     }
 
     async fn has_etcd_started(&self, control_plane: &[String]) -> Result<bool, Error> {
-        self.wait_until("Checking whether etcd is bootstrapped", || async move {
+        let wait = self.wait_until("Checking whether etcd is bootstrapped", || async move {
             let responses = self
                 .talos
                 .each(control_plane, CALL_TIMEOUT, |node| async move {
@@ -98,7 +99,7 @@ impl Operation<'_> {
                 match response {
                     Err(error) => undecided.push(error.to_string()),
                     Ok((Some(_), _)) => return Ok(Check::Ready(true)),
-                    Ok((None, services)) => match services.into_iter().find(|service| service.id == "etcd") {
+                    Ok((None, services)) => match services.into_iter().find(|service| service.id == ETCD) {
                         // Talos reports this state while it waits for bootstrap.
                         Some(etcd) if etcd.state == "Preparing" && etcd.message == "Running pre state" => {}
                         Some(etcd) if ["Running", "Stopping", "Finished"].contains(&etcd.state.as_str()) => {
@@ -110,8 +111,8 @@ impl Operation<'_> {
                 }
             }
             Ok(if undecided.is_empty() { Check::Ready(false) } else { Check::Pending(first_few(&undecided)) })
-        })
-        .await
+        });
+        self.unless_crashing(control_plane, Watch::Service(ETCD), wait).await
     }
 }
 

@@ -49,7 +49,7 @@ impl Operation<'_> {
         // Since when a dead node has only terminating pods.
         let only_terminating = &Mutex::new(None::<Instant>);
         let operation = &self.with_deadline(self.deadline.min(Instant::now() + self.drain_timeout));
-        let drained = operation.poll_kubernetes("Draining the node", Duration::ZERO, || async move {
+        let drained = operation.poll_kubernetes("Draining", Duration::ZERO, || async move {
             operation.evict_pods(name, &mut *only_terminating.lock().await).await
         });
         match drained.await {
@@ -105,7 +105,8 @@ impl Operation<'_> {
                 Err(error) => return Err(error),
             });
         }
-        Ok(Check::Pending(format!("pods left on `{name}`: {}; {}", remaining.len(), first_few(&remaining))))
+        let pods = if remaining.len() == 1 { "pod" } else { "pods" };
+        Ok(Check::Pending(format!("{} {pods} left; {}", remaining.len(), first_few(&remaining))))
     }
 
     /// Allows pods on a node again after a drain. Does nothing if someone else has cordoned the node, or if it does not exist in

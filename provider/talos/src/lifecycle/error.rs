@@ -30,17 +30,17 @@ pub enum Error {
         node: String,
         /// The name of the pod.
         pod: String,
-        /// The last line of its log or, if that cannot be read, its status.
+        /// The reason in its log or, if that cannot be read, its status.
         reason: String,
     },
-    /// A Talos service has failed and does not start again.
+    /// A Talos service has failed or keeps crashing.
     #[error("Service `{service}` on node `{node}` has failed: {reason}")]
     Service {
         /// The address of the node.
         node: String,
         /// The ID of the service.
         service: &'static str,
-        /// The last message of the service.
+        /// The reason in its log, or its last event.
         reason: String,
     },
     /// An installer failed. The node still runs its previous version of Talos.

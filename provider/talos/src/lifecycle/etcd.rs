@@ -6,7 +6,8 @@ use tokio::sync::Mutex;
 
 use super::{
     Error, Operation,
-    wait::{CALL_TIMEOUT, Check, RetryPolicy, first_few},
+    crashes::{ETCD, Watch},
+    wait::{CALL_TIMEOUT, Check, Recheck, RetryPolicy, first_few},
 };
 use crate::client::{self, EtcdMember, EtcdStatus};
 
@@ -18,6 +19,10 @@ impl Operation<'_> {
     ///
     /// A joining member first has no name, then is a learner for about 15 s, then votes.
     pub async fn wait_for_etcd(&self, control_plane: &[String], count: usize) -> Result<Vec<EtcdMember>, Error> {
+        self.unless_crashing(control_plane, Watch::Service(ETCD), self.poll_etcd(control_plane, count)).await
+    }
+
+    pub(super) async fn poll_etcd(&self, control_plane: &[String], count: usize) -> Result<Vec<EtcdMember>, Error> {
         const STEP: &str = "Waiting for etcd";
         let retry = &Mutex::new(RetryPolicy::default());
         self.wait_until(STEP, || async move {
@@ -35,10 +40,25 @@ impl Operation<'_> {
         .await
     }
 
-    /// Returns whether each of these nodes is a healthy member of etcd.
-    pub async fn are_etcd_members(&self, nodes: &[String]) -> bool {
-        let members = self.talos.each(nodes, CALL_TIMEOUT, |node| async move { node.etcd_member_id().await }).await;
-        members.values().all(|member| matches!(member, Ok(Some(_))))
+    /// Waits until these nodes are healthy voters, also in the member lists of the `witnesses`. Other members may be down.
+    pub async fn wait_for_voters(&self, nodes: &[String], witnesses: &[String]) -> Result<(), Error> {
+        if nodes.is_empty() {
+            return Ok(());
+        }
+        let wait = self.poll_nodes("Waiting for etcd", nodes, Recheck::No, |node| async move {
+            // Talos has the ID once etcd is healthy. Until then, calls to etcd only time out.
+            let Some(id) = node.etcd_member_id().await? else { return Ok(Check::Pending("it does not vote yet".to_owned())) };
+            let status = node.etcd_status().await?;
+            let lists = self.member_lists(witnesses).await;
+            let is_listed = lists.values().flatten().all(|list| list.iter().any(|member| member.id == id && !member.learner));
+            Ok(match status.errors.first() {
+                _ if status.votes() && is_listed => Check::Ready(()),
+                Some(error) => Check::Pending(error.clone()),
+                None if status.leader == 0 => Check::Pending("it knows no leader".to_owned()),
+                None => Check::Pending("it is still a learner".to_owned()),
+            })
+        });
+        self.unless_crashing(nodes, Watch::Service(ETCD), Box::pin(wait)).await.map(drop)
     }
 
     /// Asks each node for its own member list.
@@ -54,7 +74,8 @@ impl Operation<'_> {
             return Ok(());
         }
         let others = &others;
-        self.wait_until("Waiting for etcd quorum", || async move {
+        let watched: Vec<String> = others.iter().copied().cloned().collect();
+        let wait = self.wait_until("Waiting for etcd quorum", || async move {
             Ok(match self.etcd_state(others).await {
                 Err(reason) => Check::Pending(reason),
                 Ok(etcd) => {
@@ -69,8 +90,8 @@ impl Operation<'_> {
                     }
                 }
             })
-        })
-        .await
+        });
+        self.unless_crashing(&watched, Watch::Service(ETCD), wait).await
     }
 
     /// Asks `nodes` for their view of etcd. Returns the reason if none of them responds or they disagree.

@@ -1,10 +1,11 @@
 //! The health of a whole cluster.
 
-use super::{Error, NodeReadiness, Operation};
+use super::{Error, NodeReadiness, Operation, crashes::Watch};
 
 impl Operation<'_> {
     /// Waits until the cluster is healthy: every machine is ready, every control-plane node is a voting etcd member with
-    /// an API server, the Kubernetes API responds, and every node has reached `readiness`.
+    /// an API server, the Kubernetes API responds, and every node has reached `readiness`. Fails if a service or
+    /// static pod keeps crashing.
     pub async fn wait_for_healthy_cluster(
         &self,
         control_plane: &[String],
@@ -17,12 +18,15 @@ impl Operation<'_> {
             let names: Vec<String> = names.into_values().collect();
             self.wait_for_kubernetes_nodes(&names, readiness).await
         };
-        tokio::try_join!(
-            self.wait_for_machines(&nodes, readiness),
-            self.wait_for_etcd(control_plane, control_plane.len()),
-            self.wait_for_api_servers(control_plane),
-            kubernetes,
-        )?;
-        Ok(())
+        let wait = Box::pin(async {
+            tokio::try_join!(
+                self.poll_machines(&nodes, readiness),
+                self.poll_etcd(control_plane, control_plane.len()),
+                self.poll_api_servers(control_plane),
+                kubernetes,
+            )
+        });
+        let result = self.unless_crashing(&nodes, Watch::Node, wait).await;
+        self.explain_unready_nodes(result.map(drop)).await
     }
 }

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::{
     Error, NodeReadiness, Operation,
+    crashes::Watch,
     services::explain_and_restart_services,
-    wait::{Check, Recheck},
+    wait::{CALL_TIMEOUT, Check, Recheck, first_few},
 };
 use crate::client::{ErrorKind, MachineStatus, Stage};
 
@@ -38,10 +39,28 @@ impl Operation<'_> {
     }
 
     /// Waits until Talos reports all machines as running and ready at the same time. Meanwhile, starts the kubelet and extension
-    /// services again if they have failed.
+    /// services again if they have failed. Fails if a service or static pod keeps crashing.
     ///
     /// A control-plane node becomes ready only after etcd is bootstrapped and the node has joined it.
     pub async fn wait_for_machines(&self, nodes: &[String], readiness: NodeReadiness) -> Result<(), Error> {
+        let result = self.unless_crashing(nodes, Watch::Node, self.poll_machines(nodes, readiness)).await;
+        self.explain_unready_nodes(result).await
+    }
+
+    /// Adds what the system's pods wait for to a timeout of [`Operation::poll_machines`]. Talos does not know why a node is not
+    /// ready.
+    pub(super) async fn explain_unready_nodes(&self, mut result: Result<(), Error>) -> Result<(), Error> {
+        if let Err(Error::Timeout { status, .. }) = &mut result
+            && status.contains("nodeReady")
+            && let Ok(Ok(pods)) = tokio::time::timeout(CALL_TIMEOUT, self.kubernetes.waiting_system_pods()).await
+            && !pods.is_empty()
+        {
+            *status = format!("{status}; {}", first_few(&pods));
+        }
+        result
+    }
+
+    pub(super) async fn poll_machines(&self, nodes: &[String], readiness: NodeReadiness) -> Result<(), Error> {
         self.poll_nodes("Waiting for machines", nodes, Recheck::Yes, |node| async move {
             let status = node.machine_status().await?;
             let Some(reason) = reason_not_ready(&status, readiness) else { return Ok(Check::Ready(())) };

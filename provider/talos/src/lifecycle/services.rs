@@ -5,10 +5,13 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-use super::{Operation, static_pods::describe, wait::Check};
+use super::{
+    Operation,
+    crashes::{KUBELET, Watch},
+    static_pods::describe,
+    wait::Check,
+};
 use crate::client::{Client, Error, MachineStatus, Service, Stage};
-
-const KUBELET: &str = "kubelet";
 
 /// Includes the time to pull a new image.
 const KUBELET_TIMEOUT: Duration = Duration::from_mins(7);
@@ -55,7 +58,7 @@ impl Operation<'_> {
             }
             Ok(Check::Pending(describe_service(&kubelet)))
         };
-        operation.wait_until(STEP, check).await
+        self.unless_crashing(&[address.to_owned()], Watch::Service(KUBELET), Box::pin(operation.wait_until(STEP, check))).await
     }
 }
 
@@ -76,9 +79,11 @@ pub(super) async fn explain_and_restart_services(node: &Client, status: &Machine
 
 async fn restart_failed_services(node: &Client) -> Result<Vec<String>, Error> {
     let mut reasons = Vec::new();
-    for service in node.service_list().await?.into_iter().filter(|service| service.state == "Failed") {
-        reasons.push(describe_service(&service));
-        restart_failed(node, &service).await;
+    for service in node.service_list().await? {
+        if service.state == "Failed" || (service.state == "Waiting" && !service.exits.is_empty()) {
+            reasons.push(describe_service(&service));
+            restart_failed(node, &service).await;
+        }
     }
     Ok(reasons)
 }

@@ -6,13 +6,13 @@ use tokio::time::Instant;
 
 use super::{
     Bootstrap, Error, Operation,
+    crashes::{ETCD, Watch},
     wait::{CALL_TIMEOUT, Check, first_few},
 };
 use crate::{client::EtcdSnapshot, snapshot::SnapshotFormat};
 
 const STEP: &str = "Taking an etcd snapshot";
 const RESTORE: &str = "Restoring the etcd snapshot";
-const ETCD: &str = "etcd";
 
 /// How long to wait until etcd has a leader.
 const LEADER_TIMEOUT: Duration = Duration::from_mins(2);
@@ -72,6 +72,6 @@ impl Operation<'_> {
                 state => Ok(Check::Pending(format!("etcd is {state}: {}", etcd.message))),
             }
         };
-        self.wait_until(RESTORE, check).await
+        self.unless_crashing(&[address.to_owned()], Watch::Service(ETCD), self.wait_until(RESTORE, check)).await
     }
 }

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::{
     Error, Operation,
+    crashes::{Watch, pod_error},
     services::explain_and_restart_services,
     wait::{Check, Recheck, first_few},
 };
 use crate::{
-    client::{API_SERVER, Client},
+    client::{API_SERVER, Client, ErrorKind},
     kubernetes::{PodStatus, StaticPod},
 };
 
@@ -22,15 +22,9 @@ const STEP: &str = "Waiting for the control plane's pods";
 /// The kubelet waits up to 5 minutes before it starts a crashed container again.
 const TIMEOUT: Duration = Duration::from_mins(7);
 
-/// The wait fails if the API server has exited this often while the Kubernetes API does not respond.
-const MAX_API_SERVER_EXITS: usize = 3;
-
 /// While the Kubernetes API responds, the wait fails if the kubelet waits this long before it starts a container again. That is
 /// after the fourth crash in a row: it waits 10 s after the second one, and then twice as long each time.
 const CRASH_LOOP_BACK_OFF: Duration = Duration::from_secs(40);
-
-/// How often to ask for the log of a crashed container. The kubelet deletes it when it starts the next one.
-const LOG_ATTEMPTS: usize = 5;
 
 /// How long an API server may take to start. Until then, the other components crash without it.
 const START_TIME: Duration = Duration::from_mins(1);
@@ -43,33 +37,24 @@ impl Operation<'_> {
         let names = self.node_names(&[node.to_owned()]).await?;
         let name = names.get(node).map(String::as_str).unwrap_or_default();
         let client = &self.talos.node(node);
-        let exited = &Mutex::default();
         let operation = &self.with_deadline(self.deadline.min(started + TIMEOUT));
-        operation
-            .wait_until(STEP, || async move {
-                match operation.check_static_pods(client, name, exited).await {
-                    Err(Error::Node { source, .. }) if source.is_transient() => Ok(Check::Pending(source.to_string())),
-                    result => result,
+        let wait = operation.wait_until(STEP, || async move {
+            match operation.check_static_pods(client, name).await {
+                Err(Error::Node { source, .. }) if source.is_transient() || matches!(source.kind, ErrorKind::NotFound(_)) => {
+                    Ok(Check::Pending(source.to_string()))
                 }
-            })
-            .await
+                result => result,
+            }
+        });
+        self.unless_crashing(&[node.to_owned()], Watch::Node, Box::pin(wait)).await
     }
 
-    async fn check_static_pods(&self, node: &Client, name: &str, exited: &Mutex<BTreeSet<String>>) -> Result<Check<()>, Error> {
+    async fn check_static_pods(&self, node: &Client, name: &str) -> Result<Check<()>, Error> {
         let failed = |source| Error::Node { step: STEP, source };
         let config_versions = node.component_config_versions().await.map_err(failed)?;
         let pods = match self.kubernetes.static_pods(name).await {
             Ok(pods) => pods,
-            // With a single control-plane node, only the node itself knows why the API is down.
-            Err(error) => {
-                let pod = format!("{API_SERVER}-{name}");
-                let mut exited = exited.lock().await;
-                exited.extend(node.exited_containers(&pod).await.map_err(failed)?);
-                if exited.len() >= MAX_API_SERVER_EXITS {
-                    return Err(crash_error(node, pod, error.to_string()).await);
-                }
-                return Ok(Check::Pending(error.to_string()));
-            }
+            Err(error) => return Ok(Check::Pending(error.to_string())),
         };
         let api_server = pods.get(&format!("{API_SERVER}-{name}")).map(|pod| &pod.status).filter(|status| status.ready);
         let api_server_since = api_server.and_then(|status| status.since.as_ref());
@@ -82,7 +67,8 @@ impl Operation<'_> {
             };
             let keeps_crashing = status.back_off.is_some_and(|back_off| back_off >= CRASH_LOOP_BACK_OFF);
             if keeps_crashing && (component == API_SERVER || has_crashed_despite_api_server(status, api_server_since)) {
-                return Err(crash_error(node, pod, status.waiting.clone().unwrap_or_default()).await);
+                let waiting = status.waiting.as_deref().unwrap_or_default();
+                return Err(pod_error(node, component, name, &BTreeSet::new(), waiting).await);
             }
             if !status.ready {
                 pending.push(describe(&pod, status));
@@ -94,8 +80,12 @@ impl Operation<'_> {
     }
 
     /// Waits until the API servers of control-plane nodes accept connections. Talos can report a node as ready before it starts
-    /// one. Meanwhile, starts the kubelet again if it has failed.
+    /// one. Meanwhile, starts the kubelet again if it has failed or is stuck. Fails if a service or static pod keeps crashing.
     pub async fn wait_for_api_servers(&self, nodes: &[String]) -> Result<(), Error> {
+        self.unless_crashing(nodes, Watch::Node, self.poll_api_servers(nodes)).await
+    }
+
+    pub(super) async fn poll_api_servers(&self, nodes: &[String]) -> Result<(), Error> {
         self.poll_nodes("Waiting for the Kubernetes API servers", nodes, Recheck::No, |node| async move {
             if node.api_server_listens().await? {
                 return Ok(Check::Ready(()));
@@ -114,24 +104,6 @@ fn has_crashed_despite_api_server(status: &PodStatus, ready_since: Option<&Time>
     let (Some(crashed), Some(ready_since)) = (&status.crashed_at, ready_since) else { return false };
     let uptime = crashed.0.duration_since(ready_since.0);
     Duration::try_from(uptime).is_ok_and(|uptime| uptime > START_TIME)
-}
-
-/// Returns an error with the last line that a crashed pod has logged or, without one, its status.
-async fn crash_error(node: &Client, pod: String, status: String) -> Error {
-    let mut reason = status;
-    for _ in 0..LOG_ATTEMPTS {
-        if let Some(line) = last_log_line(node, &pod).await {
-            reason = line;
-            break;
-        }
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-    Error::Pod { node: node.address().to_owned(), pod, reason }
-}
-
-async fn last_log_line(node: &Client, pod: &str) -> Option<String> {
-    let containers = node.exited_containers(pod).await.ok()?;
-    node.last_log_line(containers.last()?).await.ok()?
 }
 
 /// Returns what a static pod waits for.

@@ -133,35 +133,16 @@ async fn waits_for_a_leader_before_a_reboot() {
 }
 
 #[tokio::test]
-async fn finds_and_removes_stale_members() {
+async fn removes_a_member_once() {
     let ca = CertificateAuthority::new();
     let (_nodes, addresses, etcd) = cluster(&ca, &[1, 2]).await;
     etcd.lock().unwrap().members.push(member(9, "gone"));
     let operation = node_operation(&ca, &ignore_progress);
-    let stale = operation.stale_etcd_members(&addresses).await.unwrap();
-    assert_eq!(stale.iter().map(|member| member.id).collect::<Vec<_>>(), [9]);
+
     for _ in 0..2 {
         operation.remove_etcd_member(&addresses, 9).await.unwrap();
     }
     assert_eq!(etcd.lock().unwrap().removed_by, [1]);
-    assert!(operation.stale_etcd_members(&addresses).await.unwrap().is_empty());
-}
-
-#[tokio::test]
-async fn members_of_existing_nodes_are_not_stale() {
-    let ca = CertificateAuthority::new();
-    let (_nodes, addresses, etcd) = cluster(&ca, &[1, 2, 3]).await;
-    {
-        let mut etcd = etcd.lock().unwrap();
-        etcd.members.push(member(9, "gone"));
-        // The second node is booting. The third one is joining: its member has no name yet.
-        etcd.unhealthy = vec![2, 3];
-        etcd.members[2].hostname.clear();
-        // A node can get another address when it boots.
-        etcd.members[1].peer_urls = vec!["https://10.0.0.99:2380".to_owned()];
-    }
-    let stale = node_operation(&ca, &ignore_progress).stale_etcd_members(&addresses).await.unwrap();
-    assert_eq!(stale.iter().map(|member| member.name.as_str()).collect::<Vec<_>>(), ["gone"]);
 }
 
 #[tokio::test]

@@ -13,7 +13,7 @@ fn all_procedures(operation: &Operation<'_>, nodes: &[String]) {
     assert_send(operation.is_etcd_bootstrapped(nodes));
     assert_send(operation.wait_for_etcd(nodes, 3));
     assert_send(operation.wait_for_quorum_without(nodes, "a"));
-    assert_send(operation.stale_etcd_members(nodes));
+    assert_send(operation.restart_pods_with_previous_ca(""));
     assert_send(operation.remove_etcd_member(nodes, 1));
     assert_send(operation.wait_for_machines(nodes, NodeReadiness::Ready));
     assert_send(operation.wait_for_kubernetes_api());

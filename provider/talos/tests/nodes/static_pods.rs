@@ -42,6 +42,7 @@ fn respond(method: &str, request: &[u8]) -> GrpcResponse {
         "Containers" => {
             let container = |component: &str| wire::ContainerInfo {
                 id: format!("kube-system/{component}-worker:{component}:1"),
+                name: component.to_owned(),
                 status: "CONTAINER_EXITED".to_owned(),
                 ..Default::default()
             };

@@ -123,14 +123,13 @@ pub(crate) async fn apply_text(runtime: &Arc<Runtime>, id: &str, text: &str) -> 
 
 /// Makes a config the active one.
 fn activate(runtime: &Arc<Runtime>, id: &str, boot: u64, config: MachineConfig) {
-    let changed = runtime.state.update(|state| {
-        let Some(node) = state.in_boot(id, boot) else { return false };
-        node.config = Some(config.clone());
+    let previous = runtime.state.update(|state| {
+        let node = state.in_boot(id, boot)?;
         node.config_version += 1;
-        true
+        node.config.replace(config.clone())
     });
-    if changed {
-        renew_certificate(runtime, id);
+    if let Some(previous) = previous {
+        renew_certificate(runtime, id, &previous, &config);
         registration::update(runtime, id);
         let (shared, node) = (Arc::clone(runtime), id.to_owned());
         runtime.spawn(id, async move {

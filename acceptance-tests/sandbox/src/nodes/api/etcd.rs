@@ -54,7 +54,10 @@ fn bootstrap(call: &Call) -> Result<Reply, Status> {
             return Err(Status::failed_precondition("bootstrap can only be performed on a control plane node"));
         }
         // etcd starts late in the boot.
-        if !node.service("etcd").is_some_and(|etcd| ["Preparing", "Finished", "Failed", "Running"].contains(&etcd.state)) {
+        if !node
+            .service("etcd")
+            .is_some_and(|etcd| ["Preparing", "Finished", "Failed", "Running"].contains(&etcd.state) || !etcd.log.is_empty())
+        {
             return Err(Status::failed_precondition("bootstrap is not available yet"));
         }
         if node.disk.etcd.is_some() {

@@ -228,9 +228,14 @@ fn sockets(node: &Node) -> String {
         .collect()
 }
 
-/// Returns the containers of static pods.
+/// Returns the containers of static pods. Talos lists them and then asks for each, which fails if the kubelet has deleted one in
+/// between (`Pods` in `internal/pkg/containers/cri/cri.go`). Here, the first call after a pod was replaced always fails.
 fn containers(call: &Call) -> Result<Reply, Status> {
     let request: wire::ContainersRequest = call.decode()?;
+    if let Some(id) = call.read(|node| node.deleted_container.clone())? {
+        call.update(|node| node.deleted_container = None);
+        return Err(Status::not_found(format!("ContainerStatus {id:?} from runtime service failed: rpc error: code = NotFound")));
+    }
     let containers = call.read(|node| {
         let name = node.node_name();
         let container = |(component, pod): (&&'static str, &StaticPod)| wire::ContainerInfo {
@@ -246,7 +251,7 @@ fn containers(call: &Call) -> Result<Reply, Status> {
     Ok(Reply::message(&wire::ContainersResponse { messages: vec![wire::Container { metadata: None, containers }] }))
 }
 
-/// Returns the log of a container or, for a service, its events.
+/// Returns the log of a container or, for a service that has not crashed, its events.
 fn logs(call: &Call) -> Result<Reply, Status> {
     let request: wire::LogsRequest = call.decode()?;
     let error = |status: Status| Ok(Reply::all::<Data>(&[], Some(status)));
@@ -264,6 +269,9 @@ fn logs(call: &Call) -> Result<Reply, Status> {
     }
     let lines = call.read(|node| {
         let service = node.service(&request.id)?;
+        if !service.log.is_empty() {
+            return Some(service.log.clone());
+        }
         Some(service.events.iter().map(|(_, message, _)| format!("{message}\n")).collect::<String>())
     })?;
     match lines {

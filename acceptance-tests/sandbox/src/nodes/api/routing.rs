@@ -59,8 +59,7 @@ pub(super) fn route(state: &State, endpoint: &str, maintenance: bool, path: &str
     if !local.is_control_plane() {
         return Err(Status::permission_denied("no request forwarding"));
     }
-    let cluster_key = local.cluster_key().unwrap_or_default();
-    let target = |name: String| Target { node: resolve(state, &cluster_key, &name), name };
+    let target = |name: String| Target { node: resolve(state, local, &name), name };
     if !nodes.is_empty() {
         return Ok(Route::Many(nodes.into_iter().map(target).collect()));
     }
@@ -72,7 +71,15 @@ pub(super) fn route(state: &State, endpoint: &str, maintenance: bool, path: &str
 }
 
 /// Finds a node of the cluster by address or hostname, and checks that its API can be reached.
-fn resolve(state: &State, cluster_key: &str, name: &str) -> Result<(String, u64), Status> {
+fn resolve(state: &State, local: &Node, name: &str) -> Result<(String, u64), Status> {
+    let cluster_key = &local.cluster_key().unwrap_or_default();
+    let trust_each_other = |node: &Node| {
+        local
+            .api
+            .as_ref()
+            .zip(node.api.as_ref())
+            .is_some_and(|(one, other)| one.cas.trusts(&other.cas) && other.cas.trusts(&one.cas))
+    };
     let dial_error = |cause: &str| {
         let message = format!("connection error: desc = \"transport: Error while dialing: dial tcp {name}:50000: {cause}\"");
         Err(Status::unavailable(message))
@@ -88,7 +95,7 @@ fn resolve(state: &State, cluster_key: &str, name: &str) -> Result<(String, u64)
         None => dial_error("connect: connection refused"),
         Some(node) if node.powered_off => dial_error("i/o timeout"),
         Some(node) if node.api.as_ref().is_none_or(|api| api.maintenance) => dial_error("connect: connection refused"),
-        Some(node) if node.cluster_key().as_deref() != Some(cluster_key) => Err(Status::unavailable(UNKNOWN_AUTHORITY)),
+        Some(node) if !trust_each_other(node) => Err(Status::unavailable(UNKNOWN_AUTHORITY)),
         Some(node) => Ok((node.instance.instance_id.clone(), node.boot)),
     }
 }

@@ -1,4 +1,5 @@
-//! Arguments of the control plane's components. With an unknown one, a component exits as soon as it starts.
+//! Arguments of etcd, the kubelet and the control plane's components. With an unknown one, a component exits as soon as it
+//! starts.
 
 use std::collections::BTreeMap;
 
@@ -42,6 +43,32 @@ const API_SERVER: &[&str] = &[
 const CONTROLLER_MANAGER: &[&str] =
     &["cluster-signing-duration", "node-cidr-mask-size", "node-monitor-grace-period", "terminated-pod-gc-threshold"];
 const SCHEDULER: &[&str] = &["kube-api-burst", "kube-api-qps"];
+const KUBELET: &[&str] = &[
+    "cloud-provider",
+    "feature-gates",
+    "max-pods",
+    "node-ip",
+    "node-labels",
+    "provider-id",
+    "register-with-taints",
+    "rotate-server-certificates",
+    "v",
+];
+
+/// Part of the flags of etcd v3.7, and the start of what it prints after an unknown one.
+const ETCD: &[&str] = &[
+    "auto-compaction-mode",
+    "auto-compaction-retention",
+    "election-timeout",
+    "heartbeat-interval",
+    "listen-metrics-urls",
+    "log-level",
+    "metrics",
+    "quota-backend-bytes",
+    "snapshot-count",
+];
+const ETCD_USAGE: &str =
+    "Usage:\n\n  etcd [flags]\n    Start an etcd server.\n\n  etcd --version\n    Show the version of etcd.\n";
 
 /// Arguments that Talos sets, and that settings can change. This list and the next are parts of `control_plane_final.go` of Talos
 /// v1.14.
@@ -59,6 +86,19 @@ const REMOVED_FLAGS: &[(&str, &str, u32)] = &[("kube-apiserver", "cloud-config",
 const REMOVED_FEATURE_GATES: &[(&str, u32)] = &[("AppArmor", 32), ("SizeMemoryBackedVolumes", 34), ("HonorPVReclaimPolicy", 35)];
 
 impl MachineConfig {
+    /// Returns what etcd logs before it exits because of its arguments, or `None` if it accepts them.
+    pub(crate) fn etcd_error(&self) -> Option<String> {
+        let unknown =
+            self.at(&["cluster", "etcd", "extraArgs"])?.as_object()?.keys().find(|name| !ETCD.contains(&name.as_str()))?;
+        Some(format!("flag provided but not defined: -{unknown}\n{ETCD_USAGE}"))
+    }
+
+    /// Returns what the kubelet logs before it exits because of its arguments, or `None` if it accepts them.
+    pub(crate) fn kubelet_error(&self) -> Option<String> {
+        let unknown = self.kubelet_arguments().into_keys().find(|name| !KUBELET.contains(&name.as_str()))?;
+        Some(format!("\"command failed\" err=\"failed to parse kubelet flag: unknown flag: --{unknown}\"\n"))
+    }
+
     /// Returns the settings of a component, such as `kube-apiserver`, that are part of its static pod.
     pub(crate) fn component_settings(&self, component: &str) -> Value {
         let (key, kind) = match component {
@@ -94,6 +134,11 @@ impl MachineConfig {
 
     /// Returns what a component logs before it exits because of its arguments, or `None` if it accepts them.
     pub(crate) fn argument_error(&self, component: &str) -> Option<String> {
+        // Nodes have only IPv4 addresses (`cmd/kube-apiserver/app/options/validation.go` of Kubernetes).
+        let services = self.service_subnet();
+        if component == "kube-apiserver" && services.contains(':') {
+            return Some(format!("Error: service IP family {services:?} must match public address family\n"));
+        }
         let known = match component {
             "kube-apiserver" => API_SERVER,
             "kube-controller-manager" => CONTROLLER_MANAGER,

@@ -26,16 +26,22 @@ impl MachineConfig {
         self.authority_at(&["cluster", "ca"])
     }
 
+    /// Certificate of the CA with which the members of etcd verify each other.
+    pub(crate) fn etcd_ca(&self) -> String {
+        self.text_at(&["cluster", "etcd", "ca", "crt"])
+    }
+
     /// Whether the config is for a control-plane node.
     pub(crate) fn is_control_plane(&self) -> bool {
         ["controlplane", "init"].contains(&self.text_at(&["machine", "type"]).as_str())
     }
 
-    /// Identifies the cluster: its Talos CA.
+    /// Identifies the cluster: its ID and its bootstrap token, which stay when its CAs are rotated.
     pub(crate) fn cluster_key(&self) -> &str {
         self.cluster_key.get_or_init(|| {
-            let certificate = self.talos_authority().map(|authority| authority.certificate).unwrap_or_default();
-            hash::hex(certificate.as_bytes())
+            let separate = self.document("DiscoveryIdentityConfig").and_then(|document| document.get("clusterID"));
+            let id = separate.or_else(|| self.at(&["cluster", "id"])).and_then(Value::as_str).unwrap_or_default();
+            hash::hex(format!("{id} {}", self.text_at(&["cluster", "token"])).as_bytes())
         })
     }
 
@@ -126,6 +132,16 @@ impl MachineConfig {
         let subnets = self.document("KubeNetworkConfig").and_then(|document| document.get("serviceSubnets"));
         let subnets = subnets.or_else(|| self.at(&["cluster", "network", "serviceSubnets"]));
         texts(subnets).into_iter().next().unwrap_or_else(|| "10.96.0.0/12".to_owned())
+    }
+
+    /// The IPv4 CIDR block of pods, and the prefix length of the part that the controller manager gives each node.
+    pub(crate) fn pod_network(&self) -> Option<(ipnet::Ipv4Net, u8)> {
+        let field = |name: &str| self.document("KubeNetworkConfig")?.get(name);
+        let subnets = texts(field("podSubnets").or_else(|| self.at(&["cluster", "network", "podSubnets"])));
+        let settings = self.component_settings("kube-controller-manager");
+        let mask = settings.pointer("/extraArgs/node-cidr-mask-size").or_else(|| field("nodeCIDRMaskSizeIPv4"));
+        let mask = mask.and_then(|mask| mask.to_string().trim_matches('"').parse().ok()).unwrap_or(24);
+        Some((subnets.iter().find_map(|subnet| subnet.parse().ok())?, mask))
     }
 
     /// Version of the kubelet, such as `v1.35.4`.
@@ -238,7 +254,7 @@ impl MachineConfig {
         labels.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
     }
 
-    fn kubelet_arguments(&self) -> BTreeMap<String, String> {
+    pub(super) fn kubelet_arguments(&self) -> BTreeMap<String, String> {
         self.map_at(&["machine", "kubelet", "extraArgs"], "KubeletConfig", "extraArgs")
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tokio::time::sleep;
 
-use super::{kube_apiserver, recovery, static_pods};
+use super::{crash_loop, kube_apiserver, recovery, static_pods};
 use crate::ledger::Ledger;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{EtcdCluster, EtcdData, Health, Member, Node, State};
@@ -39,9 +39,15 @@ pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
     let (state, timing) = (&runtime.state, runtime.timing);
     // Only the boot in which a member joins promotes it. After a reboot, a learner stays one.
     let mut joined = false;
+    // Talos reads the arguments when the service starts: at boot, and for a bootstrap.
+    let current_error = || state.read().nodes.get(&id)?.config.as_ref()?.etcd_error();
+    let mut error = current_error();
     loop {
         match state.wait_for(|state| next_action(state, &id)).await {
-            Action::Start(data) => run_member(&runtime, &id, boot, data, joined).await,
+            Action::Start(data) => match &error {
+                Some(log) => crash_loop::run(&runtime, &id, boot, "etcd", log, |_| false).await,
+                None => run_member(&runtime, &id, boot, data, joined).await,
+            },
             Action::Fail => {
                 state.update(|state| {
                     if let Some(node) = state.in_boot(&id, boot) {
@@ -55,6 +61,14 @@ pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
             }
             Action::Bootstrap => {
                 sleep(timing.etcd / 2).await;
+                error = current_error();
+                if let Some(log) = &error {
+                    // etcd writes no data, so it can be bootstrapped again.
+                    state.update(|state| state.in_boot(&id, boot).map(|node| node.bootstrapping = false));
+                    let is_requested = |state: &State| state.nodes.get(&id).is_some_and(|node| node.bootstrapping);
+                    crash_loop::run(&runtime, &id, boot, "etcd", log, is_requested).await;
+                    continue;
+                }
                 if state.read().nodes.get(&id).is_some_and(|node| node.recovery.is_some()) {
                     recovery::read_snapshot(&runtime.ledger, &id).await;
                 }
@@ -114,6 +128,10 @@ fn bootstrap(state: &mut State, id: &str, boot: u64, ledger: &Ledger) {
 fn join(state: &mut State, id: &str, boot: u64, cluster: usize) -> bool {
     let Some(member) = new_member(state, id, boot, true) else { return false };
     let Some(name) = state.nodes.get(id).map(Node::hostname) else { return false };
+    let ca = |instance: &str| Some(state.nodes.get(instance)?.config.as_ref()?.etcd_ca());
+    if !state.etcd[cluster].members.iter().any(|member| ca(&member.instance) == ca(id)) {
+        return false;
+    }
     let running = state.running_members(cluster);
     let namesake = state.etcd[cluster].members.iter().find(|member| member.name == name).map(|member| member.id);
     if namesake.is_some_and(|namesake| state.etcd[cluster].remove(namesake, &running).is_err()) {

@@ -71,7 +71,9 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64, cluster: us
 
 /// Returns the CA and the names for the certificate, or `None` if the config contains no CA key.
 fn identity(node: &Node, config: &MachineConfig) -> Option<ServingIdentity> {
-    let authority = config.kubernetes_authority()?;
+    let pod_config = node.api_server_config.as_ref()?;
+    let authority = pod_config.kubernetes_authority()?;
+    let accepted_cas = pod_config.kubernetes_cas().accepted.clone();
     let mut names = config.api_server_sans();
     names.push(config.endpoint_host());
     names.push(node.hostname());
@@ -92,7 +94,7 @@ fn identity(node: &Node, config: &MachineConfig) -> Option<ServingIdentity> {
     names.sort();
     names.dedup();
     let version = node.static_pods.get("kube-apiserver").map(|pod| pod.version.clone()).unwrap_or_default();
-    Some(ServingIdentity { ca_certificate_pem: authority.certificate, ca_key_pem: authority.key?, names, version })
+    Some(ServingIdentity { ca_certificate_pem: authority.certificate, ca_key_pem: authority.key?, accepted_cas, names, version })
 }
 
 /// Returns the address of the service `kubernetes`: the first one of the subnet.

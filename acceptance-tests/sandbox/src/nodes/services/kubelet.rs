@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::time::sleep;
 
 use super::registration::with_kubernetes;
-use super::{cloud_controller, ingress, registration};
+use super::{cloud_controller, crash_loop, ingress, registration};
 use crate::nodes::config::MachineConfig;
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Health, Node, State};
@@ -30,6 +30,11 @@ pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
 async fn start(runtime: &Runtime, id: &str, boot: u64) {
     let (state, timing) = (&runtime.state, runtime.timing);
     pull_image(runtime, id, boot).await;
+    let error = |state: &State| state.nodes.get(id)?.config.as_ref()?.kubelet_error();
+    let current_error = || error(&state.read());
+    while let Some(log) = current_error() {
+        crash_loop::run(runtime, id, boot, "kubelet", &log, |state| error(state).as_ref() != Some(&log)).await;
+    }
     check_talos(runtime, id);
     wait_for_api_servers(runtime, id, boot).await;
     sleep(timing.kubelet).await;
@@ -48,12 +53,13 @@ async fn start(runtime: &Runtime, id: &str, boot: u64) {
     });
 }
 
-/// What the kubelet starts with: the settings in the machine config, and the name of the node.
-type Settings = (serde_json::Value, String);
+/// What the kubelet starts with: the settings in the machine config, the name of the node, and the version of the CAs.
+type Settings = (serde_json::Value, String, u64);
 
 fn settings(state: &State, id: &str) -> Option<Settings> {
     let node = state.nodes.get(id)?;
-    Some((node.config.as_ref()?.kubelet_settings(), node.node_name()))
+    let config = node.config.as_ref()?;
+    Some((config.kubelet_settings(), node.node_name(), config.kubernetes_cas().version()))
 }
 
 /// Restarts the kubelet when its settings change (`KubeletServiceController` in
@@ -126,12 +132,21 @@ async fn register(runtime: &Arc<Runtime>, id: &str) {
     loop {
         let installs_cni = |node: &Node| node.config.as_ref().is_some_and(MachineConfig::installs_cni);
         state.wait_for(|state| state.cluster_nodes(&cluster_key).any(installs_cni).then_some(())).await;
+        pull_cni_image(runtime, id).await;
         sleep(timing.ready).await;
         let is_ready = state.update(|state| {
+            let control_plane = state.cluster_nodes(&cluster_key).filter(|node| node.is_control_plane());
+            let network = control_plane.filter_map(|node| node.config.as_ref()).find_map(MachineConfig::pod_network);
+            let mut has_block = false;
             with_kubernetes(state, id, |cluster, node| {
-                cluster.set_ready(&node.name, true, "KubeletReady", "kubelet is posting ready status");
-                cluster.set_cordon_of_talos(&node.name, false);
-            })
+                // The CNI plugin does not start without one.
+                has_block = network.is_none_or(|(pods, mask)| cluster.allocate_pod_cidr(&node.name, pods, mask));
+                if has_block {
+                    cluster.set_ready(&node.name, true, "KubeletReady", "kubelet is posting ready status");
+                    cluster.set_cordon_of_talos(&node.name, false);
+                }
+            });
+            has_block
         });
         if is_ready {
             break;
@@ -145,6 +160,19 @@ async fn register(runtime: &Arc<Runtime>, id: &str) {
         state.update(|_| ());
         kubernetes.published_fields_changed(&name, &published).await;
     }
+}
+
+/// Waits until registries have the image of the CNI plugin. Meanwhile, only the status of its pod says why the node is not ready.
+async fn pull_cni_image(runtime: &Runtime, id: &str) {
+    const IMAGE: &str = "ghcr.io/siderolabs/flannel:0.28.9";
+    let is_missing = |state: &State| state.missing_images.iter().any(|prefix| IMAGE.starts_with(prefix));
+    if !is_missing(&runtime.state.read()) {
+        return;
+    }
+    let (kubernetes, name) = runtime.state.wait_for(|state| state.kubernetes_of(id)).await;
+    kubernetes.report_cni_pod(&name, Some(IMAGE));
+    runtime.state.wait_for(|state| (!is_missing(state)).then_some(())).await;
+    kubernetes.report_cni_pod(&name, None);
 }
 
 /// Stops the containers of deleted pods, and then confirms that, so that the pods disappear from the API.

@@ -43,7 +43,7 @@ pub(super) fn objects(
         }
     };
     if snapshot.cluster_key != config.cluster_key() {
-        state.violations.push(format!("instance `{id}` restored the etcd of a cluster with other certificate authorities"));
+        state.violations.push(format!("instance `{id}` restored the etcd of a cluster with other secrets"));
     } else if snapshot.encryption != config.etcd_encryption() {
         state.violations.push(format!("instance `{id}` cannot decrypt the Kubernetes secrets in the restored etcd"));
     }

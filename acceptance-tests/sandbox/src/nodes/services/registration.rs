@@ -36,6 +36,7 @@ pub(crate) fn update(runtime: &Runtime, id: &str) {
 pub(super) fn with_kubernetes(state: &State, id: &str, call: impl FnOnce(&KubeCluster, NodeRegistration)) -> bool {
     let Some((registration, cluster_key)) = state.nodes.get(id).and_then(|node| {
         let config = node.config.as_ref()?;
+        state.api_server_of(node)?;
         Some((registration(node, config), config.cluster_key()))
     }) else {
         return false;

@@ -6,13 +6,14 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use rustls::ServerConfig;
+use rustls_pki_types::CertificateDer;
 
 use super::resources::Resources;
 use super::status::{Health, Service, Stage};
 use crate::image_factory::schematics::Schematics;
 use crate::instance_host::Instance;
 use crate::kube_api::StaticPod;
-use crate::nodes::config::MachineConfig;
+use crate::nodes::config::{Cas, MachineConfig};
 use crate::nodes::pki;
 
 /// What survives a reboot.
@@ -21,6 +22,8 @@ pub(crate) struct Disk {
     /// Config for the next boot.
     pub(crate) config: Option<MachineConfig>,
     pub(crate) etcd: Option<EtcdData>,
+    /// The CA that has signed the client certificate of the kubelet.
+    pub(crate) kubelet_ca: Option<CertificateDer<'static>>,
     /// What the next boot starts.
     pub(crate) system: System,
     /// Container images that were pulled.
@@ -67,6 +70,7 @@ pub(crate) struct Recovery {
 #[derive(Clone)]
 pub(crate) struct Api {
     pub(crate) tls: Arc<ServerConfig>,
+    pub(crate) cas: Cas,
     /// Whether the node is in maintenance mode, where the API needs no client certificate.
     pub(crate) maintenance: bool,
 }
@@ -114,6 +118,12 @@ pub(crate) struct Node {
     pub(crate) etcd_removed: bool,
     /// Whether kube-apiserver runs.
     pub(crate) api_server: bool,
+    /// The config from which the pod of kube-apiserver was created.
+    pub(crate) api_server_config: Option<MachineConfig>,
+    /// Whether an API server has answered the kubelet since it started.
+    pub(crate) kubelet_has_synced: bool,
+    /// A container that the kubelet is deleting.
+    pub(crate) deleted_container: Option<String>,
     pub(crate) token_settings: super::tokens::TokenSettings,
     /// Version of the kubelet that runs, such as `v1.35.4`.
     pub(crate) kubelet_version: String,
@@ -153,6 +163,9 @@ impl Node {
             recovery: None,
             etcd_removed: false,
             api_server: false,
+            api_server_config: None,
+            kubelet_has_synced: false,
+            deleted_container: None,
             token_settings: super::tokens::TokenSettings::default(),
             kubelet_version: String::new(),
             ready: None,
@@ -280,13 +293,24 @@ impl Node {
     pub(crate) fn set_service(&mut self, id: &'static str, state: &'static str, message: impl Into<String>) {
         let now = SystemTime::now();
         if self.service(id).is_none() {
-            let new = Service { id, state, health: Health::Unknown, health_since: SystemTime::UNIX_EPOCH, events: Vec::new() };
+            let new = Service {
+                id,
+                state,
+                health: Health::Unknown,
+                health_since: SystemTime::UNIX_EPOCH,
+                events: Vec::new(),
+                log: String::new(),
+            };
             let position = self.services.partition_point(|service| service.id < id);
             self.services.insert(position, new);
         }
         if let Some(service) = self.services.iter_mut().find(|service| service.id == id) {
             service.state = state;
             service.events.push((state, message.into(), now));
+            service.events.drain(..service.events.len().saturating_sub(Service::MAX_EVENTS));
+        }
+        if (id, state) == ("kubelet", "Preparing") {
+            self.forget_static_pods();
         }
         self.record_service_event(id);
     }

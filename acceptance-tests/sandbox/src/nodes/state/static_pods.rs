@@ -26,15 +26,32 @@ impl Node {
         COMPONENTS.into_iter().filter_map(move |(component, kind)| {
             let config = self.static_pod_config.as_ref().filter(|_| component == "kube-apiserver");
             let config_files = config.map(MachineConfig::config_files_version);
-            Some((component, PodVersions { config: version(component, kind)?, config_files }))
+            let secrets = self.static_pod_config.as_ref()?.kubernetes_cas().version();
+            Some((component, PodVersions { config: version(component, kind)?, config_files, secrets }))
         })
     }
 
     /// Returns the static pods whose config has changed or whose image is missing, with the versions of their configs.
+    ///
+    /// A kubelet removes none of its pods until an API server has answered it (`deletePod` in `pkg/kubelet/kubelet.go`), so it
+    /// cannot replace them either.
     fn outdated_static_pods(&self) -> impl Iterator<Item = (&'static str, PodVersions)> {
         self.static_pod_versions().filter(|(component, versions)| {
-            self.static_pods.get(component).is_none_or(|pod| pod.versions != *versions || pod.missing_image.is_some())
+            self.static_pods.get(component).is_none_or(|pod| {
+                if pod.versions == *versions { pod.missing_image.is_some() } else { self.kubelet_has_synced || pod.inherited }
+            })
         })
+    }
+
+    /// Starts a new process of the kubelet. It adopts the pods that match the current config, and knows nothing of the others.
+    pub(super) fn forget_static_pods(&mut self) {
+        self.kubelet_has_synced = false;
+        let current: Vec<_> = self.static_pod_versions().collect();
+        let is_processed =
+            self.config.as_ref().map(MachineConfig::bytes) == self.static_pod_config.as_ref().map(MachineConfig::bytes);
+        for (component, pod) in &mut self.static_pods {
+            pod.inherited = !is_processed || !current.contains(&(*component, pod.versions));
+        }
     }
 
     /// Whether the kubelet must replace static pods.
@@ -60,10 +77,14 @@ impl Node {
             let crash = crash.filter(|_| missing_image.is_none());
             let version = config.map(|config| config.component_version(component)).unwrap_or_default();
             if let (Some(config), "kube-apiserver") = (config, component) {
+                self.api_server_config = Some(config.clone());
                 self.token_settings =
                     TokenSettings { issuers: config.service_account_issuers(), audiences: config.api_audiences() };
             }
-            self.static_pods.insert(component, StaticPod { missing_image, ..StaticPod::new(versions, version, crash) });
+            let pod = StaticPod { missing_image, ..StaticPod::new(versions, version, crash) };
+            if let Some(previous) = self.static_pods.insert(component, pod).filter(|pod| pod.missing_image.is_none()) {
+                self.deleted_container = Some(previous.container_id(component, &self.node_name()));
+            }
         }
     }
 

@@ -61,9 +61,14 @@ pub(crate) struct Service {
     pub(crate) health_since: SystemTime,
     /// State, message and time.
     pub(crate) events: Vec<(&'static str, String, SystemTime)>,
+    /// What the process has logged before its last exit.
+    pub(crate) log: String,
 }
 
 impl Service {
+    /// `MaxEventsToKeep` of Talos.
+    pub(crate) const MAX_EVENTS: usize = 64;
+
     /// Whether the service runs and is healthy.
     pub(crate) fn is_up(&self) -> bool {
         self.state == "Running" && self.health == Health::Healthy

@@ -109,6 +109,7 @@ impl TestCluster {
         let authority = Authority::new();
         let stop = CancellationToken::new();
         let identity = ServingIdentity {
+            accepted_cas: Vec::new(),
             ca_certificate_pem: authority.pem.clone(),
             ca_key_pem: authority.key_pem(),
             names: vec!["kubernetes".to_owned(), address.to_string()],

@@ -261,6 +261,7 @@ async fn stopping_closes_the_port_and_all_connections() {
     let closed = async { while TcpStream::connect((test.address, PORT)).await.is_ok() {} };
     tokio::time::timeout(LIMIT, closed).await.unwrap();
     let identity = ServingIdentity {
+        accepted_cas: Vec::new(),
         ca_certificate_pem: test.authority.pem.clone(),
         ca_key_pem: test.authority.key_pem(),
         names: vec![test.address.to_string()],

@@ -127,7 +127,7 @@ pub(crate) async fn sync_node_rules(
 }
 
 /// Returns whether the rule allows this security group, or any if `None`, to reach the ingress node ports.
-fn is_ingress(rule: &Rule, group: Option<&str>) -> bool {
+pub(super) fn is_ingress(rule: &Rule, group: Option<&str>) -> bool {
     rule.port.is_some_and(|port| INGRESS_NODE_PORTS.contains(&port))
         && matches!(&rule.source, Source::Group(source) if group.is_none_or(|group| group == source))
 }

@@ -82,6 +82,8 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
             .map(|group| security_group::allowed_cidrs(group, KUBERNETES_API_PORT))
             .unwrap_or_default(),
         talos_api_allowed_cidrs: talos,
+        allows_ingress: nodes
+            .is_some_and(|nodes| security_group::rules(nodes).iter().any(|it| super::firewall::is_ingress(&it.rule, None))),
         token_issuer: token_issuer::recorded(aws, anchor).await?,
         integration: integration::recorded(anchor),
         tags: tags::user_tags(&anchor.tags),

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use clouds::{
     AnchorResource, ClusterSpec, Error, InstanceProfile, IntegrationSpec, IntegrationState, MachineRole, ResourceKind, Result,
-    VolumePolicy,
+    Scope, VolumePolicy,
 };
 use futures_util::future::try_join_all;
 
@@ -71,7 +71,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource
     };
     let desired = &state(anchor, control_plane_profile.as_ref(), worker_profile.as_ref());
     if existing.is_none() {
-        check_unique_id(aws, anchor, &desired.cluster_id).await?;
+        check_unique_id(aws, &anchor.scope, &anchor.name).await?;
     }
     let was_managed = |role| existing.as_ref().is_some_and(|existing| existing.profile(role).is_managed);
     // The tag keeps the name of a managed profile until that is deleted.
@@ -98,9 +98,10 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource
 
 /// Fails if another cluster has the same ID, which is possible because its parts can contain hyphens. A destroy would delete the
 /// other's objects.
-async fn check_unique_id(aws: &Aws, anchor: &AnchorResource, cluster_id: &str) -> Result<()> {
+pub(crate) async fn check_unique_id(aws: &Aws, scope: &Scope, name: &str) -> Result<()> {
+    let cluster_id = naming::cluster_name(scope, name);
     let clusters = anchors::clusters(aws, CACHED).await?;
-    let mut others = clusters.iter().filter(|other| (&other.scope, &other.name) != (&anchor.scope, &anchor.name));
+    let mut others = clusters.iter().filter(|other| other.scope != *scope || other.name != name);
     let Some(other) = others.find(|other| recorded(other).is_some_and(|state| state.cluster_id == cluster_id)) else {
         return Ok(());
     };

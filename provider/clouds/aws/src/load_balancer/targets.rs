@@ -1,11 +1,11 @@
 //! Targets of target groups.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use aws_sdk_elasticloadbalancingv2::types::{TargetDescription, TargetHealthDescription, TargetHealthStateEnum};
-use clouds::{Error, Result};
-use futures_util::future::{try_join, try_join_all};
+use clouds::{Error, Result, TargetHealth};
+use futures_util::future::try_join_all;
 
 use crate::call::{Api, Poll};
 use crate::client::Aws;
@@ -17,11 +17,49 @@ const DRAIN_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Makes these machines the only targets of each group, besides those that Auto Scaling registers.
 pub(crate) async fn set_targets(aws: &Aws, groups: &[String], machines: &[String]) -> Result<()> {
-    try_join_all(groups.iter().map(|group| set_group_targets(aws, group, machines))).await?;
+    try_join_all(groups.iter().map(|group| set_group_targets(aws, group, None, machines))).await?;
     Ok(())
 }
 
-async fn set_group_targets(aws: &Aws, group: &str, machines: &[String]) -> Result<()> {
+/// Registers these machines in each group, and deregisters the others of `own`.
+pub(crate) async fn set_own_targets(aws: &Aws, groups: &[String], own: &[String], machines: &[String]) -> Result<()> {
+    try_join_all(groups.iter().map(|group| set_group_targets(aws, group, Some(own), machines))).await?;
+    Ok(())
+}
+
+/// Returns the machines that all groups have and do not drain.
+pub(crate) async fn registered(aws: &Aws, groups: &[String]) -> Result<BTreeMap<String, TargetHealth>> {
+    let groups = try_join_all(groups.iter().map(|group| registered_in(aws, group))).await?;
+    let in_all = groups.into_iter().reduce(|first, second| {
+        let in_both = first.into_iter().filter_map(|(id, health)| match second.get(&id)? {
+            TargetHealth::Healthy => Some((id, health)),
+            TargetHealth::Unhealthy => Some((id, TargetHealth::Unhealthy)),
+        });
+        in_both.collect()
+    });
+    Ok(in_all.unwrap_or_default())
+}
+
+async fn registered_in(aws: &Aws, group: &str) -> Result<BTreeMap<String, TargetHealth>> {
+    let client = &aws.clients().elb;
+    let response = aws
+        .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", format!("the targets of `{group}`"))
+        .send(|| client.describe_target_health().target_group_arn(group).send())
+        .await;
+    let response = match response {
+        Err(failure) if failure.is(&["TargetGroupNotFound"]) => return Ok(BTreeMap::new()),
+        response => response?,
+    };
+    let health = |target: &TargetHealthDescription| match target.target_health().and_then(|health| health.state()) {
+        Some(TargetHealthStateEnum::Healthy) => TargetHealth::Healthy,
+        _ => TargetHealth::Unhealthy,
+    };
+    let targets = response.target_health_descriptions().iter().filter(|target| !is_draining(target));
+    Ok(targets.filter_map(|target| Some((target_id(target)?.to_owned(), health(target)))).collect())
+}
+
+/// Without `own`, the caller owns all targets that no Auto Scaling group has launched.
+async fn set_group_targets(aws: &Aws, group: &str, own: Option<&[String]>, machines: &[String]) -> Result<()> {
     let client = &aws.clients().elb;
     let object = format!("the targets of `{group}`");
     let health = aws
@@ -30,38 +68,37 @@ async fn set_group_targets(aws: &Aws, group: &str, machines: &[String]) -> Resul
         .send(|| client.describe_target_health().target_group_arn(group).send())
         .await?;
     let desired: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
-    let health = without_groups(aws, health.target_health_descriptions(), &desired).await?;
+    let health = match own {
+        Some(own) => {
+            let is_own = |id: &str| desired.contains(id) || own.iter().any(|own| own == id);
+            health.target_health_descriptions().iter().filter(|target| target_id(target).is_some_and(is_own)).collect()
+        }
+        None => without_groups(aws, health.target_health_descriptions(), &desired).await?,
+    };
     let actual: BTreeSet<&str> = health.iter().copied().filter(|target| !is_draining(target)).filter_map(target_id).collect();
     let targets = |ids: Vec<&str>| -> Vec<TargetDescription> {
         ids.into_iter().map(|id| TargetDescription::builder().id(id).build()).collect()
     };
     let missing = targets(desired.difference(&actual).copied().collect());
     let surplus = targets(actual.difference(&desired).copied().collect());
-    let register = async {
-        if !missing.is_empty() {
-            aws.call(Api::Elb, "elasticloadbalancing:RegisterTargets", object.as_str())
-                // ELB rejects a machine that has just started.
-                .retry_not_found()
-                .retry_codes(&["InvalidTarget"])
-                .send(|| client.register_targets().target_group_arn(group).set_targets(Some(missing.clone())).send())
-                .await?;
+    if !missing.is_empty() {
+        aws.call(Api::Elb, "elasticloadbalancing:RegisterTargets", object.as_str())
+            // ELB rejects a machine that has just started.
+            .retry_not_found()
+            .retry_codes(&["InvalidTarget"])
+            .send(|| client.register_targets().target_group_arn(group).set_targets(Some(missing.clone())).send())
+            .await?;
+    }
+    if !surplus.is_empty() {
+        let deleted = aws
+            .call(Api::Elb, "elasticloadbalancing:DeregisterTargets", object.as_str())
+            .send(|| client.deregister_targets().target_group_arn(group).set_targets(Some(surplus.clone())).send())
+            .await;
+        match deleted {
+            Err(failure) if !failure.is(&["InvalidTarget"]) => return Err(Error::from(failure)),
+            _ => {}
         }
-        Ok::<_, Error>(())
-    };
-    let deregister = async {
-        if !surplus.is_empty() {
-            let deleted = aws
-                .call(Api::Elb, "elasticloadbalancing:DeregisterTargets", object.as_str())
-                .send(|| client.deregister_targets().target_group_arn(group).set_targets(Some(surplus.clone())).send())
-                .await;
-            match deleted {
-                Err(failure) if !failure.is(&["InvalidTarget"]) => return Err(Error::from(failure)),
-                _ => {}
-            }
-        }
-        Ok(())
-    };
-    try_join(register, deregister).await?;
+    }
     // Includes targets that an earlier attempt deregistered. The caller may terminate all of them next.
     let deregistered: BTreeSet<&str> = health.iter().copied().filter_map(target_id).filter(|id| !desired.contains(id)).collect();
     if deregistered.is_empty() { Ok(()) } else { wait_drained(aws, group, &deregistered).await }
@@ -88,16 +125,8 @@ async fn without_groups<'t>(
 
 /// Returns the IDs of the healthy machines in a target group.
 pub(crate) async fn healthy(aws: &Aws, group: &str) -> Result<Vec<String>> {
-    let client = &aws.clients().elb;
-    let health = aws
-        .call(Api::Elb, "elasticloadbalancing:DescribeTargetHealth", format!("the targets of `{group}`"))
-        .send(|| client.describe_target_health().target_group_arn(group).send())
-        .await?;
-    let is_healthy = |target: &&TargetHealthDescription| {
-        target.target_health().and_then(|health| health.state()) == Some(&TargetHealthStateEnum::Healthy)
-    };
-    let healthy = health.target_health_descriptions().iter().filter(is_healthy);
-    Ok(healthy.filter_map(|target| target.target()?.id().map(str::to_owned)).collect())
+    let targets = registered_in(aws, group).await?.into_iter();
+    Ok(targets.filter(|(_, health)| *health == TargetHealth::Healthy).map(|(id, _)| id).collect())
 }
 
 fn is_draining(target: &TargetHealthDescription) -> bool {

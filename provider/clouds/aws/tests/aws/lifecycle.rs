@@ -153,7 +153,8 @@ async fn cluster_lifecycle() {
     assert_eq!(again, cluster);
     cloud.allow_ingress(&cluster, &region, true).await.expect("allow");
     cloud.allow_ingress(&cluster, &region, true).await.expect("allow again");
-    assert_eq!(cloud.read_cluster(&cluster.anchor_id).await.unwrap(), Some(cluster.clone()));
+    let with_ingress = clouds::ClusterState { allows_ingress: true, ..cluster.clone() };
+    assert_eq!(cloud.read_cluster(&cluster.anchor_id).await.unwrap(), Some(with_ingress));
 
     let image = cloud.image("v1.13.9", "amd64", None).await.expect("image");
     assert_eq!(cloud.machine_type("t3.medium").await.unwrap().unwrap().vcpus, 2);
@@ -177,6 +178,7 @@ async fn cluster_lifecycle() {
     assert_eq!(cloud.machines(&cluster.anchor_id).await.unwrap()[0].tags["inferadb.com/bootstrap"], "true");
     cloud.set_targets(&cluster.api_target_group_ids, &ids).await.expect("targets");
     cloud.set_targets(&cluster.api_target_group_ids, &ids[1..]).await.expect("fewer targets");
+    shares_target_groups(&*cloud, &region.ingress.as_ref().unwrap().target_group_ids, &ids).await;
 
     // A machine that was terminated out of band is created again, and another one is replaced.
     cloud.terminate_machines(&ids[..1]).await.expect("terminate");
@@ -314,4 +316,26 @@ async fn backup_store_lifecycle() {
     cloud.delete_backup(&spec.name, &ownership_id, true).await.expect("delete");
     cloud.delete_backup(&spec.name, &ownership_id, true).await.expect("deleting it again");
     assert_eq!(cloud.read_backup(&spec.name).await.unwrap(), None);
+}
+
+/// The first machine stands for one cluster, and the other two for another.
+async fn shares_target_groups(cloud: &dyn clouds::Cloud, groups: &[String], ids: &[String]) {
+    let (blue, green) = ids.split_at(1);
+    let assert_targets = async |expected: &[String]| {
+        let mut expected = expected.to_vec();
+        expected.sort();
+        assert_eq!(cloud.targets(groups).await.unwrap().into_keys().collect::<Vec<_>>(), expected);
+    };
+    tokio::try_join!(cloud.set_own_targets(groups, blue, blue), cloud.set_own_targets(groups, green, green)).unwrap();
+    assert_targets(ids).await;
+    assert_eq!(
+        cloud.targets(groups).await.unwrap()[&ids[0]],
+        clouds::TargetHealth::Unhealthy,
+        "nothing listens on the node ports"
+    );
+    cloud.set_own_targets(groups, blue, &[]).await.unwrap();
+    assert_targets(green).await;
+    // In only one of the groups.
+    cloud.set_own_targets(&groups[1..], green, &green[..1]).await.unwrap();
+    assert_targets(&green[..1]).await;
 }

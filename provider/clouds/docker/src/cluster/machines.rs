@@ -178,14 +178,17 @@ pub(crate) async fn rebuild(docker: &Docker, cluster: &ClusterRef, id: &str, spe
     images::pull_once(docker, &spec.image_id).await?;
     let container_spec = container_spec(docker, cluster, spec, &machine_name, name.clone(), object.clone()).await?;
     let existing = containers::find(docker, &name).await?;
+    let is_rebuilt = |it: &Container| {
+        it.image == spec.image_id && it.labels.get(tags::BUNDLE) == Some(&spec.bundle_fingerprint) && it.id != id
+    };
     let previous = match (containers::find(docker, &replaced_name).await?, existing) {
         (Some(previous), existing) => {
-            if let Some(unfinished) = existing.filter(|existing| existing.image != spec.image_id) {
+            if let Some(unfinished) = existing.filter(|existing| !is_rebuilt(existing)) {
                 containers::stop_and_remove(docker, &unfinished.id).await?;
             }
             previous
         }
-        (None, Some(done)) if done.image == spec.image_id => return start(docker, &container_spec).await,
+        (None, Some(done)) if is_rebuilt(&done) => return start(docker, &container_spec).await,
         (None, Some(previous)) if previous.id == id => {
             containers::rename(docker, &object, &previous.id, &replaced_name).await?;
             previous

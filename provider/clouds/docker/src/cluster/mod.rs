@@ -20,7 +20,7 @@ use super::inventory::{CACHED, Container, FRESH, State};
 use super::load_balancer::{self, LoadBalancerSpec, Purpose};
 use super::network_bindings::{self, Port};
 use super::region::network;
-use super::{ANYWHERE, anchors, labels, naming, tag_volumes, volumes};
+use super::{ANYWHERE, anchors, labels, naming, tag_volumes, targets, volumes};
 
 /// Port of the Kubernetes API.
 const KUBERNETES_API_PORT: u16 = 6443;
@@ -101,6 +101,7 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
         api_target_group_ids: api.map(|container| container.name.clone()).into_iter().collect(),
         kubernetes_api_allowed_cidrs: vec![ANYWHERE],
         talos_api_allowed_cidrs: vec![ANYWHERE],
+        allows_ingress: true,
         token_issuer: None,
         integration: None,
         tags: labels::user_tags(&anchor.tags),
@@ -113,19 +114,20 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
 pub(crate) async fn import_details(docker: &Docker, cluster: &ClusterState, region: &RegionState) -> Result<ClusterImport> {
     let machines = machines::list(docker, &cluster.anchor_id, CACHED).await?;
     let targets = match &region.ingress {
-        Some(ingress) => load_balancer::targets(docker, &ingress.id).await?,
-        None => Vec::new(),
+        Some(ingress) => targets::registered(docker, &ingress.target_group_ids).await?,
+        None => BTreeMap::new(),
     };
     Ok(ClusterImport {
         permissions_boundary: None,
         root_disks: BTreeMap::new(),
-        serves_ingress: machines.iter().filter_map(|machine| machine.private_ip).any(|address| targets.contains(&address)),
+        serves_ingress: machines.iter().any(|machine| targets.contains_key(&machine.id)),
     })
 }
 
 /// Deletes a cluster: machines and load balancer first, the anchor last.
 pub(crate) async fn delete(docker: &Docker, id: &str, ownership_id: &OwnershipId) -> Result<()> {
     let Some((anchor, object)) = owned(docker, ResourceKind::Cluster, id, ownership_id).await? else { return Ok(()) };
+    targets::remove_cluster(docker, &anchor).await?;
     let api = naming::api(id);
     tokio::try_join!(cleanup::delete_all(docker, &anchor), load_balancer::delete(docker, &api, None))?;
     tag_volumes::delete_tags(docker, &object).await?;

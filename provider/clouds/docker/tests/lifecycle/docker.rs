@@ -8,7 +8,7 @@ use std::sync::Arc;
 use clouds::docker::DockerSettings;
 use clouds::{
     AnchorTag, ApplyContext, BackupSpec, Cloud, ClusterRef, ClusterSpec, Error, MachineRole, MachineSpec, MachineStatus,
-    NetworkSpec, OwnershipId, RegionSpec, ResourceKind, RootDisk, Scope, Topology,
+    NetworkSpec, OwnershipId, RegionSpec, RegionState, ResourceKind, RootDisk, Scope, TargetHealth, Topology,
 };
 use zeroize::Zeroizing;
 
@@ -66,6 +66,19 @@ fn region_spec(environment: &str, cidr: &str, ports: &[(u16, u16)]) -> RegionSpe
         ingress_allowed_cidrs: Vec::new(),
         dns: None,
         ports: ports.iter().copied().collect(),
+        tags: team("platform"),
+    }
+}
+
+fn cluster_spec(environment: &str, name: &str, region: &RegionState) -> ClusterSpec {
+    ClusterSpec {
+        scope: scope(environment),
+        name: name.to_owned(),
+        region: region.clone(),
+        public_api: true,
+        integration: None,
+        kubernetes_api_allowed_cidrs: Vec::new(),
+        talos_api_allowed_cidrs: Vec::new(),
         tags: team("platform"),
     }
 }
@@ -171,16 +184,7 @@ async fn cluster_lifecycle() {
     let region_owner = OwnershipId::random();
     let spec = region_spec("test-cluster", "10.203.0.0/20", &[]);
     let region = cloud.apply_region(&spec, &ApplyContext::new(&region_owner, None)).await.expect("region");
-    let spec = ClusterSpec {
-        scope: scope.clone(),
-        name: "prod".to_owned(),
-        region: region.clone(),
-        public_api: true,
-        integration: None,
-        kubernetes_api_allowed_cidrs: Vec::new(),
-        talos_api_allowed_cidrs: Vec::new(),
-        tags: team("platform"),
-    };
+    let spec = cluster_spec("test-cluster", "prod", &region);
     let ownership_id = OwnershipId::random();
     let cluster = cloud.apply_cluster(&spec, &ApplyContext::new(&ownership_id, None)).await.expect("cluster");
     let again = cloud.apply_cluster(&spec, &ApplyContext::new(&ownership_id, None)).await.expect("again");
@@ -306,4 +310,46 @@ async fn backup_store_lifecycle() {
     cloud.delete_backup(&spec.name, &ownership_id, true).await.expect("deleting it again");
     cloud.delete_region(&region.network_id, &region_owner).await.expect("delete region");
     assert_eq!(objects("test-backup"), Vec::<String>::new());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Docker"]
+async fn clusters_share_the_ingress() {
+    // Two clients, like two Terraform runs.
+    let (one, other, owner) = (cloud().await, cloud().await, OwnershipId::random());
+    let spec = region_spec("test-ingress", "10.206.0.0/20", &[]);
+    let region = one.apply_region(&spec, &ApplyContext::new(&owner, None)).await.expect("region");
+    let groups = &region.ingress.as_ref().unwrap().target_group_ids;
+    let create = async |name: &str| {
+        let spec = cluster_spec("test-ingress", name, &region);
+        let anchor_id = one.apply_cluster(&spec, &ApplyContext::new(&owner, None)).await.expect("cluster").anchor_id;
+        let cluster = ClusterRef { scope: spec.scope, name: spec.name, anchor_id };
+        let worker = one.create_machine(&cluster, &machine_spec(MachineRole::Worker, "general", 0, None)).await.expect("worker");
+        (cluster.anchor_id, [worker.id])
+    };
+    let ((blue_anchor, blue), (green_anchor, green)) = (create("blue").await, create("green").await);
+    let healthy = |ids: &[String]| ids.iter().map(|id| (id.clone(), TargetHealth::Healthy)).collect::<BTreeMap<_, _>>();
+    let changes: [[&[String]; 2]; 4] = [[&blue, &green], [&[], &green], [&blue, &[]], [&blue, &green]];
+    for targets in changes {
+        tokio::try_join!(one.set_own_targets(groups, &blue, targets[0]), other.set_own_targets(groups, &green, targets[1]))
+            .unwrap();
+        assert_eq!(one.targets(groups).await.unwrap(), healthy(&targets.concat()));
+    }
+    // Fails if two servers have one name.
+    docker(&["exec", &groups[0], "haproxy", "-c", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]);
+
+    // The lock of an apply that was killed.
+    docker(&["volume", "create", &format!("{}_lock", groups[0])]);
+    one.delete_cluster(&blue_anchor, &owner, clouds::VolumePolicy::Retain).await.expect("delete");
+    // A new machine with the same name and address is no target.
+    create("blue").await;
+    assert_eq!(other.targets(groups).await.unwrap(), healthy(&green));
+    docker(&["stop", "-t", "0", &green[0]]);
+    assert_eq!(other.targets(groups).await.unwrap()[&green[0]], TargetHealth::Unhealthy);
+
+    for anchor in [blue_anchor, green_anchor] {
+        one.delete_cluster(&anchor, &owner, clouds::VolumePolicy::Retain).await.expect("delete cluster");
+    }
+    one.delete_region(&region.network_id, &owner).await.expect("delete region");
+    assert_eq!(objects("test-ingress"), Vec::<String>::new());
 }

@@ -115,12 +115,10 @@ async fn deletes_return_a_null_state() {
     assert_eq!(client.read(&state, &private).await, (Json::Null, Vec::new()));
 }
 
-/// Terraform plans an update before it destroys or replaces a resource, and ends if that plan has an error.
+/// Terraform plans an update before it destroys a resource, and ends if that plan has an error.
 #[tokio::test]
-async fn errors_of_discarded_plans_are_warnings() {
-    for (arguments, severity) in
-        [("", "error"), ("-destroy", "warning"), ("-replace=notes_note.a", "warning"), ("-replace=notes_other.a", "error")]
-    {
+async fn errors_are_warnings_only_in_a_destroy() {
+    for (arguments, severity) in [("", "error"), ("-destroy", "warning"), ("-replace=notes_note.a", "error")] {
         let mut client = Client::start_with(|command| {
             command.env("TF_CLI_ARGS", arguments);
         })
@@ -138,14 +136,14 @@ async fn errors_of_discarded_plans_are_warnings() {
 }
 
 #[tokio::test]
-async fn errors_of_required_replacements_fail_with_the_replace_option() {
+async fn errors_prevent_a_destroy_by_default() {
     let mut client = Client::start_with(|command| {
-        command.env("TF_CLI_ARGS", "-replace=notes_note.a");
+        command.env("TF_CLI_ARGS", "-destroy").env("NOTES_WITH_DEFAULTS", "1");
     })
     .await;
     client.configure().await;
     let State { state, private, .. } = client.create(&note(&json!({}))).await;
-    let planned = client.plan(&state, &note(&json!({ "text": "refuse to replace" })), &private).await;
+    let planned = client.plan(&state, &note(&json!({ "text": "refuse" })), &private).await;
     assert_eq!(planned.diagnostics, "error at text: Refused.");
 }
 

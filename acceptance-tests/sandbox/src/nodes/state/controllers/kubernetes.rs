@@ -1,7 +1,6 @@
 //! Resources about the Kubernetes components that the machine config describes.
 
 use super::Outputs;
-use crate::kube_api::PodVersions;
 use crate::nodes::config::{Authority, MachineConfig, Manifest};
 use crate::nodes::state::node::Node;
 use crate::nodes::state::resources::Spec;
@@ -99,7 +98,7 @@ impl Outputs {
     fn static_pod_configs(&mut self, node: &Node, config: &MachineConfig) {
         for (kind, owner, version) in [
             ("ConfigStatuses.kubernetes.talos.dev", "k8s.RenderConfigsStaticPodController", config.config_files_version()),
-            ("SecretStatuses.kubernetes.talos.dev", "k8s.RenderSecretsStaticPodController", PodVersions::SECRETS),
+            ("SecretStatuses.kubernetes.talos.dev", "k8s.RenderSecretsStaticPodController", config.kubernetes_cas().version()),
         ] {
             let spec = Spec::default().flag(1, true).text(2, &version.to_string());
             self.add(("controlplane", kind, owner), "static-pods", format!("ready: true\nversion: \"{version}\"\n"), spec);
@@ -108,7 +107,9 @@ impl Outputs {
         for (component, kind) in COMPONENTS {
             let (owner, rest) = match component {
                 "kube-apiserver" => {
-                    ("k8s.ControlPlaneAPIServerController", format!("controlPlaneEndpoint: {endpoint}\nlocalPort: 6443\n"))
+                    let services = config.service_subnet();
+                    let rest = format!("controlPlaneEndpoint: {endpoint}\nlocalPort: 6443\nserviceCIDRs:\n    - {services}\n");
+                    ("k8s.ControlPlaneAPIServerController", rest)
                 }
                 "kube-controller-manager" => ("k8s.ControlPlaneControllerManagerController", "enabled: true\n".to_owned()),
                 _ => ("k8s.ControlPlaneSchedulerController", "enabled: true\n".to_owned()),

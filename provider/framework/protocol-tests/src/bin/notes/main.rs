@@ -31,6 +31,7 @@ impl Provider for Notes {
     const NAME: &'static str = "notes";
     const ISSUES_URL: Option<&'static str> = Some("https://example.com/issues");
     const LOG_TARGETS: &'static [&'static str] = &["notes"];
+    const DESTROYS_DESPITE_ERRORS: bool = true;
     type Config = Config;
     type ProviderData = Directory;
 
@@ -50,6 +51,23 @@ impl Provider for Notes {
 
     fn ephemeral_resources() -> Vec<Box<dyn ErasedEphemeralResource<Directory>>> {
         vec![tf_provider::ephemeral_resource(DraftResource)]
+    }
+}
+
+/// The same provider with the framework's defaults.
+struct WithDefaults;
+
+impl Provider for WithDefaults {
+    const NAME: &'static str = Notes::NAME;
+    type Config = Config;
+    type ProviderData = Directory;
+
+    async fn configure(&self, cx: &ConfigureContext, config: Config) -> Result<Arc<Directory>, Diagnostics> {
+        Notes.configure(cx, config).await
+    }
+
+    fn resources() -> Vec<Box<dyn ErasedResource<Directory>>> {
+        Notes::resources()
     }
 }
 
@@ -75,5 +93,8 @@ impl DataSource for CountDataSource {
 
 #[tokio::main]
 async fn main() -> ExitCode {
+    if std::env::var_os("NOTES_WITH_DEFAULTS").is_some() {
+        return tf_provider::serve(WithDefaults).await;
+    }
     tf_provider::serve(Notes).await
 }

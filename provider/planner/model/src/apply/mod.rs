@@ -1,0 +1,153 @@
+//! One `terraform apply`: refresh and plan, and then observe, plan and run the first step until none is left.
+
+mod cluster;
+mod executor;
+mod groups;
+mod nodes;
+
+use std::rc::Rc;
+
+use planner::{Action, Approval, Plan, Refusal, Step};
+
+use self::executor::Executor;
+pub use self::executor::{Moment, Pace, Stop};
+use crate::config::Config;
+use crate::fault::Fault;
+use crate::machine::{Machine, Operation, Record};
+use crate::observe::Provider;
+use crate::plans::Plans;
+use crate::properties::{Property, Violation, check_result, check_zones};
+use crate::world::World;
+
+/// Far more steps than a cluster of the model needs.
+const MAX_STEPS: usize = 200;
+
+/// An apply and its circumstances.
+#[derive(Clone, Copy, Debug)]
+pub struct Apply {
+    /// The configuration.
+    pub config: Config,
+    /// How fast machines are.
+    pub pace: Pace,
+    /// A fault, and the index of the operation after which it strikes.
+    pub fault: Option<(usize, Fault)>,
+}
+
+/// What an apply has done.
+pub struct Run {
+    /// Its operations.
+    pub history: Vec<Moment>,
+    /// The world afterwards.
+    pub world: World,
+    /// Why it has not succeeded.
+    pub stop: Option<Stop>,
+    /// The plans whose first step it has begun.
+    pub(crate) plans: Vec<Rc<Plan>>,
+}
+
+impl Apply {
+    /// Returns an apply without faults.
+    pub fn of(config: Config) -> Self {
+        Self { config, pace: Pace::Slow, fault: None }
+    }
+
+    /// Runs it to its end.
+    pub fn run(self, before: &World, plans: &mut Plans) -> Run {
+        let mut world = before.clone();
+        let provider = Provider::refresh(&mut world, self.config);
+        let mut size = usize::from(self.config.workers.count);
+        // The autoscaler makes up for lost nodes, if it needs them.
+        if self.config.autoscales && world.had_fault {
+            size = size.min(world.count(|machine| machine.id.pool.is_main()));
+        }
+        world.promised = [world.promised[0].min(size), world.promised[1].min(if self.config.ingress { size } else { 0 })];
+        let mut executor = Executor::new(world, provider, self.pace, self.fault);
+        let mut stop = self.converge(before, &mut executor, plans).err();
+        let is_revert = before.applied == Some(self.config) && !before.is_committed && !before.had_fault && self.fault.is_none();
+        let differs = |it: &Machine| it.image.talos != self.config.talos || it.stored_ca != before.ca.0;
+        let is_kept = match &stop {
+            None => executor.provider.config != self.config || executor.world.any(differs),
+            Some(stop) => matches!(stop, Stop::Refused(Refusal::KubernetesSkew(..) | Refusal::TalosSkew(..))),
+        };
+        if is_revert && is_kept {
+            stop = Some(Violation(Property::Revert, "a step cannot be undone, but was not marked").into());
+        }
+        let world = if executor.history.is_empty() && stop.is_some() { before.clone() } else { executor.world.saved() };
+        Run { history: executor.history, world, stop, plans: executor.plans }
+    }
+
+    fn converge(self, before: &World, executor: &mut Executor, plans: &mut Plans) -> Result<(), Stop> {
+        let config = executor.provider.config;
+        let observed = executor.provider.observe(&executor.world);
+        let shown = plans.get(&config, &observed).map_err(Stop::Refused)?;
+        if shown.steps.is_empty() && before.applied.is_some_and(|applied| applied == config || applied == self.config) {
+            return Ok(check_result(&executor.world, &executor.provider, &shown.warnings)?);
+        }
+        let is_update = before.applied.is_some();
+        let approval = if is_update { Approval::of(&observed, &shown) } else { Approval::default() };
+        // The plan cannot know what a silent machine runs, or who is a member of an etcd without a quorum.
+        let is_hidden = |it: &Machine| !it.is_up() && (it.record.config != Some(it.config) || it.record.image != Some(it.image));
+        // After a fault, a machine that is still joining can turn out to be the better one of its node.
+        let is_open = before.had_fault && before.any(Machine::is_learner);
+        let is_foreseeable = self.fault.is_none() && !is_open && before.api_responds() && !executor.world.named().any(is_hidden);
+        executor.provider.is_applying = true;
+        executor.shown = Some(shown.clone());
+        executor.operate(Operation::Plan, None, |_| ())?;
+        for _ in 0..MAX_STEPS {
+            executor.settle_at(Pace::Fast)?;
+            let mut observed = executor.provider.observe(&executor.world);
+            approval.defer_repairs(&mut observed);
+            let plan = plans.get(&config, &observed);
+            Property::Approval.forbids(is_foreseeable && plan.is_err(), "the apply is refused after its plan was accepted")?;
+            let plan = plan.map_err(Stop::Refused)?;
+            let waits = plan.steps.first().is_some_and(|it| matches!(it.step, Step::Nodes { action: Action::Contact, .. }));
+            if is_update
+                && !waits
+                && let Some(excess) = approval.excess(&plan).pop_first()
+            {
+                Property::Approval.forbids(is_foreseeable, "the apply needs more than its plan showed")?;
+                return Err(Stop::NeedsNewPlan(excess));
+            }
+            let Some(first) = plan.steps.first() else {
+                if self.fault.is_none() {
+                    check_result(&executor.world, &executor.provider, &plan.warnings)?;
+                    check_zones([before, &executor.world], &config, &shown, &executor.placed)?;
+                }
+                for machine in executor.world.machines.iter_mut().filter(|it| it.id.is_named() && it.is_up()) {
+                    machine.record = Record { image: Some(machine.image), config: Some(machine.config) };
+                }
+                executor.world.applied = Some(config);
+                executor.world.promise(&config);
+                return Ok(());
+            };
+            executor.begin(&plan)?;
+            executor.settle_at(Pace::Racing)?;
+            match &first.step {
+                Step::Create { nodes, kubernetes } => nodes.iter().try_for_each(|node| executor.create(node, kubernetes)),
+                Step::Nodes { action, targets, at_once } => executor.change_nodes(*action, targets, *at_once),
+                Step::RemoveLostMembers => executor.remove_lost_members(),
+                Step::SetTargets(targets) => executor.set_targets(targets),
+                Step::ApplyGroups { pool, sizes, trust } => executor.apply_groups(pool, sizes, *trust),
+                Step::RollGroups { pool, trust } => executor.roll_groups(pool, *trust),
+                Step::RemoveGroups { pool, zones } => executor.remove_groups(pool, zones),
+                Step::Task(task) => executor.run_task(*task),
+            }?;
+        }
+        Err(Violation(Property::Convergence, "the apply does not end").into())
+    }
+}
+
+impl World {
+    /// Returns a world with this cluster. Its autoscaling pool has as many nodes as it may.
+    pub fn with(config: Config) -> Self {
+        let mut world = Apply::of(config).run(&Self::default(), &mut Plans::default()).world.scaled_up(&config);
+        world.is_committed = false;
+        world
+    }
+
+    /// Returns what a plan for this configuration sees.
+    pub fn observe(&self, config: Config) -> planner::Observation {
+        let mut world = self.clone();
+        Provider::refresh(&mut world, config).observe(&world)
+    }
+}

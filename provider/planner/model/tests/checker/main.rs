@@ -1,0 +1,8 @@
+//! Runs the model checker, and tests single plans for clusters of the model.
+
+#![cfg(test)]
+
+mod bounds;
+mod plans;
+mod planted_bugs;
+mod scenarios;

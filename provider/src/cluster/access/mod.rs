@@ -1,0 +1,10 @@
+//! What it takes to reach a cluster: its region, secrets, credentials and addresses.
+
+pub(crate) mod credentials;
+pub(crate) mod existing;
+pub(crate) mod keyring;
+pub(crate) mod machines;
+pub(crate) mod region_context;
+pub(crate) mod secrets;
+
+mod talosconfig;

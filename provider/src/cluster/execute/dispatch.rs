@@ -1,0 +1,180 @@
+//! Runs one step of the planner, with as many nodes at a time as it allows.
+
+use std::collections::BTreeMap;
+
+use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use planner::{Action, NodeName, Plan, Step, Target, Task, Trust};
+use talos::lifecycle::Operation;
+use tf_provider::Diagnostics;
+
+use super::progress::Position;
+use super::run::{Context, ObservedNode};
+use super::steps::bootstrap::bootstrap_etcd;
+use super::steps::change_disk::change_disk;
+use super::steps::clean_up::clean_up;
+use super::steps::configure::{configure_node, label_node, restart_pods, set_trust};
+use super::steps::create_machines::{create_machines, start_machine};
+use super::steps::groups::apply::{apply_groups, remove_groups, roll_groups};
+use super::steps::integration::{initialize_nodes, set_issuer};
+use super::steps::load_balancers::set_ingress_targets;
+use super::steps::rebuild::rebuild_machine;
+use super::steps::remove::{discard_machines, remove_lost_members, remove_node};
+use super::steps::restore_etcd::adapt_restored_objects;
+use super::steps::snapshot::snapshot_etcd;
+use super::steps::upgrade_kubernetes::{prepare_kubernetes, set_version, update_manifests};
+use super::steps::upgrade_talos::{keep_installation, upgrade_talos};
+use super::steps::verify::{contact_nodes, rejoin_etcd, verify_nodes};
+use crate::cluster::access::machines::kubernetes_node;
+use crate::cluster::observe::survey::is_down;
+use crate::cluster::spec::planning::talos_component;
+
+/// Returns how many steps of the progress lines are complete.
+pub(crate) async fn run_step(cx: &Context<'_>, plan: &Plan, step: &Step, position: Position<'_>) -> Result<usize, Diagnostics> {
+    let subject = subject(cx, step);
+    let progress = |line: &str| position.report(&subject, line);
+    let cx = &Context { operation: Operation { progress: &progress, ..cx.operation.clone() }, ..*cx };
+    match step {
+        Step::Nodes { action, targets, at_once } => {
+            let all = cx.observed.nodes();
+            let find = |target: &Target| Some((*all.iter().find(|node| node.state.id == target.id)?, target.trust));
+            let nodes: Vec<_> = targets.iter().filter_map(find).collect();
+            // These share their requests.
+            if matches!(action, Action::Contact | Action::Verify | Action::Discard) {
+                run_action(cx, *action, &nodes, 0).await?;
+            } else {
+                return Box::pin(roll(cx, *action, &nodes, *at_once, position)).await.map(|count| count.min(step.weight()));
+            }
+        }
+        Step::Create { nodes, kubernetes } => Box::pin(create_machines(cx, nodes, kubernetes)).await?,
+        Step::RemoveLostMembers => Box::pin(remove_lost_members(cx)).await?,
+        Step::SetTargets(targets) => set_ingress_targets(cx, targets).await?,
+        Step::ApplyGroups { pool, sizes, trust } => Box::pin(apply_groups(cx, pool, sizes, *trust)).await?,
+        Step::RollGroups { pool, trust } => Box::pin(roll_groups(cx, pool, *trust)).await?,
+        Step::RemoveGroups { pool, zones } => Box::pin(remove_groups(cx, pool, zones)).await?,
+        Step::Task(task) => {
+            run_task(cx, plan, *task).await?;
+            cx.run.journal().completed.insert(*task);
+        }
+    }
+    Ok(1)
+}
+
+fn subject(cx: &Context<'_>, step: &Step) -> String {
+    let nodes: Vec<&NodeName> = match step {
+        Step::Create { nodes, .. } => nodes.iter().map(|new| &new.node).collect(),
+        Step::Nodes { targets, .. } => targets.iter().map(|target| &target.node).collect(),
+        Step::ApplyGroups { pool, .. } | Step::RollGroups { pool, .. } | Step::RemoveGroups { pool, .. } => {
+            return format!("pool {pool}");
+        }
+        Step::RemoveLostMembers | Step::SetTargets(_) | Step::Task(_) => return cx.run.spec.id.name.clone(),
+    };
+    if let [only] = nodes[..] { only.to_string() } else { format!("{} nodes", nodes.len()) }
+}
+
+fn run_task<'a>(cx: &'a Context<'_>, plan: &'a Plan, task: Task) -> BoxFuture<'a, Result<(), Diagnostics>> {
+    match task {
+        Task::Bootstrap => Box::pin(bootstrap_etcd(cx)),
+        Task::AdaptRestoredObjects => Box::pin(adapt_restored_objects(cx)),
+        Task::Snapshot => Box::pin(snapshot_etcd(cx, plan)),
+        Task::InitializeNodes => Box::pin(initialize_nodes(cx)),
+        Task::PrepareKubernetes => Box::pin(prepare_kubernetes(cx, plan)),
+        Task::UpdateManifests => Box::pin(update_manifests(cx)),
+        Task::RestartPods => Box::pin(restart_pods(cx)),
+        Task::CleanUp => Box::pin(clean_up(cx)),
+    }
+}
+
+/// Runs an action for the node at `index`, or for all if they share their requests.
+fn run_action<'a>(
+    cx: &'a Context<'_>,
+    action: Action,
+    nodes: &[(ObservedNode<'a>, Trust)],
+    index: usize,
+) -> BoxFuture<'a, Result<(), Diagnostics>> {
+    let Some(&(node, trust)) = nodes.get(index) else { return Box::pin(async { Ok(()) }) };
+    let all = || nodes.iter().map(|(node, _)| *node).collect();
+    match action {
+        Action::Contact => Box::pin(contact_nodes(cx, all())),
+        Action::Verify => Box::pin(verify_nodes(cx, all())),
+        Action::Discard => Box::pin(discard_machines(cx, all())),
+        Action::Start => Box::pin(start_machine(cx, node, trust)),
+        Action::Configure(change) => Box::pin(configure_node(cx, node, change, trust, index == 0)),
+        Action::SetVersion(component) => Box::pin(set_version(cx, node, talos_component(component))),
+        Action::SetTrust => Box::pin(set_trust(cx, node, trust)),
+        Action::SetIssuer(issuer) => Box::pin(set_issuer(cx, node, issuer)),
+        Action::Label => Box::pin(label_node(cx, node)),
+        Action::ChangeDisk => Box::pin(change_disk(cx, node)),
+        Action::UpgradeTalos => Box::pin(upgrade_talos(cx, node, index == 0)),
+        Action::KeepInstallation => Box::pin(keep_installation(cx, node)),
+        Action::Rebuild => Box::pin(rebuild_machine(cx, node, trust)),
+        Action::RejoinEtcd => Box::pin(rejoin_etcd(cx, node)),
+        Action::Remove(_) => Box::pin(remove_node(cx, node)),
+    }
+}
+
+/// Runs an action for `at_once` nodes at a time. After a failure or a surprise, completes those that have begun. Returns the
+/// number of complete nodes.
+async fn roll(
+    cx: &Context<'_>,
+    action: Action,
+    nodes: &[(ObservedNode<'_>, Trust)],
+    at_once: usize,
+    position: Position<'_>,
+) -> Result<usize, Diagnostics> {
+    let begin = |index: usize, name: String| async move {
+        let position = Position { step: position.step + if at_once < nodes.len() { index } else { 0 }, ..position };
+        let progress = |line: &str| position.report(&name, line);
+        let cx = Context { operation: Operation { progress: &progress, ..cx.operation.clone() }, ..*cx };
+        (index, run_action(&cx, action, nodes, index).await)
+    };
+    let (mut running, mut changing) = (FuturesUnordered::new(), BTreeMap::new());
+    let (mut begun, mut is_surprised, mut errors) = (0, false, Diagnostics::new());
+    loop {
+        let next = nodes.get(begun).filter(|_| !errors.has_errors() && !is_surprised && changing.len() < at_once);
+        let check = async {
+            let (node, _) = next?;
+            Some(is_as_observed(cx, action, *node, &changing).await.map(|may_begin| may_begin.then_some(*node)))
+        };
+        tokio::select! {
+            Some((index, result)) = running.next() => {
+                changing.remove(&index);
+                errors.extend(Result::err(result).into_iter().flatten());
+            }
+            Some(result) = check => match result {
+                Ok(Some(node)) => {
+                    changing.insert(begun, node.machine.id.clone());
+                    running.push(begin(begun, node.name()));
+                    begun += 1;
+                }
+                Ok(None) => is_surprised = true,
+                Err(error) => errors.extend(error),
+            },
+            else => return errors.into_result().map(|()| begun),
+        }
+    }
+}
+
+/// Returns whether the workers that the planner has counted on still serve, before another one goes down.
+async fn is_as_observed(
+    cx: &Context<'_>,
+    action: Action,
+    next: ObservedNode<'_>,
+    changing: &BTreeMap<usize, String>,
+) -> Result<bool, Diagnostics> {
+    if cx.run.is_creating() || next.is_control_plane() || !(action.reboots() || action.deletes()) {
+        return Ok(true);
+    }
+    let objects = cx.kubernetes_nodes().await?;
+    let is_counted = |node: &&ObservedNode<'_>| {
+        let id = &node.machine.id;
+        node.state.node.pool == next.state.node.pool
+            && node.state.serves()
+            && !changing.values().any(|other| other == id)
+            && !cx.run.journal().deleted.contains(id)
+    };
+    let serves =
+        |node: &ObservedNode<'_>| kubernetes_node(node.machine, &objects).is_some_and(|object| !is_down(object, &objects));
+    Ok(cx.observed.nodes().iter().filter(is_counted).all(serves))
+}

@@ -1,0 +1,102 @@
+//! The images that new machines boot.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use async_trait::async_trait;
+use clouds::{DiskImage, DiskImageSource, DiskImageSpec, MachineType};
+use futures_util::StreamExt;
+use futures_util::future::try_join_all;
+use talos::image_factory::ImageFactory;
+use talos::version::TalosVersion;
+use tf_provider::{Diagnostic, Diagnostics, path};
+
+use super::run::Run;
+use crate::cluster::access::region_context::RegionContext;
+use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::extensions::with_official;
+use crate::diagnostics;
+
+impl RegionContext {
+    /// Creates the planned schematic, which is missing if the provider has used another Image Factory for the plan of the
+    /// extensions.
+    pub(crate) async fn create_schematic(&self, spec: &Spec) -> Result<(), Diagnostics> {
+        let names = &spec.extensions;
+        let Some(installer) = &self.region_id.cloud_region.descriptor().talos_installer else { return Ok(()) };
+        if names.is_empty() {
+            return Ok(());
+        }
+        let failed = |detail: String| Diagnostic::error("Cannot create the schematic with the extensions").detail(detail);
+        let id = ImageFactory::new(&self.image_factory)
+            .create_schematic(&with_official(installer, names))
+            .await
+            .map_err(|error| failed(format!("{error}.\n\nThe next apply resumes where this one stopped.")))?;
+        if spec.schematic.custom() == Some(&id) {
+            return Ok(());
+        }
+        let planned = spec.schematic.custom().unwrap_or_default();
+        let detail = format!(
+            "The Image Factory `{}` gives the schematic the ID `{id}`, but the plan has `{planned}`. No node was changed. Set \
+             `image_factory` to the Image Factory that created `{planned}`, or set `schematic_id` instead of `extensions`.",
+            self.image_factory
+        );
+        Err(failed(detail).at(path!("extensions")).into())
+    }
+}
+
+/// A disk image of the Image Factory.
+struct FactoryImage<'a> {
+    region_context: &'a RegionContext,
+    spec: &'a Spec,
+    schematic: String,
+    version: TalosVersion,
+    platform: &'static str,
+    architecture: String,
+}
+
+#[async_trait]
+impl DiskImageSource for FactoryImage<'_> {
+    async fn open(&self) -> Result<DiskImage, String> {
+        let created = self.region_context.create_schematic(self.spec).await;
+        created
+            .map_err(|errors| errors.into_iter().map(|error| error.detail_text().to_owned()).collect::<Vec<_>>().join("\n"))?;
+        let factory = ImageFactory::new(&self.region_context.image_factory);
+        let image = factory.disk_image(&self.schematic, &self.version, self.platform, &self.architecture).await;
+        Ok(image.map_err(|error| error.to_string())?.map(|part| part.map_err(|error| error.to_string())).boxed())
+    }
+}
+
+impl Run<'_> {
+    /// Returns the ID of the image for a machine type. The first call for an image with extensions uploads it.
+    pub(crate) async fn image(&self, machine_type: &str, schematic: Option<&str>) -> Result<String, Diagnostics> {
+        let Self { spec, region_context, .. } = *self;
+        let summary = format!("Cannot find an image for machine type `{machine_type}`");
+        let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
+        let Some(MachineType { architecture, .. }) = self.cloud().machine_type(machine_type).await.map_err(failed)? else {
+            let summary = format!("Machine type `{machine_type}` does not exist in `{}`", spec.id.region.cloud_region);
+            return Err(Diagnostic::error(summary).detail("Choose another `machine_type`.").into());
+        };
+        let version = spec.talos_version().clone();
+        let (Some(schematic), Some(installer)) = (schematic.map(str::to_owned), &spec.cloud().descriptor().talos_installer)
+        else {
+            return Ok(self.cloud().image(&version.to_string(), &architecture, spec.image.as_deref()).await.map_err(failed)?.id);
+        };
+        let summary = format!("Cannot upload the Talos image with extensions for `{architecture}`");
+        let image = DiskImageSpec {
+            schematic: schematic.clone(),
+            talos_version: version.to_string(),
+            architecture: architecture.clone(),
+            tags: spec.tags.clone(),
+        };
+        let source = FactoryImage { region_context, spec, schematic, version, platform: installer.platform, architecture };
+        let image = self.cloud().upload_image(&self.cluster_ref(), &image, &source).await;
+        Ok(image.map_err(|error| diagnostics::apply_error(&summary, &error))?.id)
+    }
+
+    /// Returns the images by machine type. Those for different architectures are uploaded at the same time.
+    pub(crate) async fn images(&self, machine_types: BTreeSet<String>) -> Result<BTreeMap<String, String>, Diagnostics> {
+        let images = machine_types
+            .into_iter()
+            .map(|name| async move { self.image(&name, self.spec.schematic.custom()).await.map(|id| (name, id)) });
+        Ok(try_join_all(images).await?.into_iter().collect())
+    }
+}

@@ -1,0 +1,11 @@
+//! Runs the planner's steps. Start with `converge`.
+
+pub(crate) mod converge;
+mod dispatch;
+mod errors;
+pub(crate) mod handover;
+pub(crate) mod images;
+mod progress;
+pub(crate) mod refusals;
+pub(crate) mod run;
+mod steps;

@@ -1,0 +1,78 @@
+//! Progress lines, and the names of nodes in messages.
+
+use std::collections::BTreeMap;
+
+use tf_provider::{Diagnostic, Diagnostics};
+
+use super::run::Observed;
+use crate::cluster::access::machines::talos_address;
+
+/// The names that nodes have in the plan, by their addresses and their names in Kubernetes.
+pub(crate) struct Names(BTreeMap<String, String>);
+
+impl Names {
+    pub(crate) fn of(observed: &Observed) -> Self {
+        let aliases = observed.nodes().into_iter().flat_map(|node| {
+            let in_kubernetes = node.facts.kubernetes.as_ref().map(|object| object.name.clone());
+            let aliases = [talos_address(node.machine), in_kubernetes, Some(node.machine.id.clone())];
+            aliases.into_iter().flatten().map(move |alias| (alias, node.name()))
+        });
+        Self(aliases.filter(|(alias, name)| alias != name).collect())
+    }
+
+    /// Replaces the aliases in backticks. With `explains`, each also follows once, for use with `talosctl` and `kubectl`.
+    fn insert_into(&self, text: &str, explains: bool) -> String {
+        let mut text = text.to_owned();
+        for (alias, name) in &self.0 {
+            let (quoted, explained) = (format!("`{alias}`"), format!("`{name}` ({alias})"));
+            text = text.replacen(&quoted, &explained, explains.into()).replace(&quoted, &format!("`{name}`"));
+        }
+        text
+    }
+
+    pub(crate) fn in_errors(&self, errors: Diagnostics) -> Diagnostics {
+        let rename = |error: Diagnostic| {
+            let detail = self.insert_into(error.detail_text(), true);
+            error.detail(detail)
+        };
+        errors.into_iter().map(rename).collect()
+    }
+}
+
+/// Where an apply is.
+#[derive(Clone, Copy)]
+pub(crate) struct Position<'a> {
+    pub(crate) step: usize,
+    pub(crate) total: usize,
+    pub(crate) names: &'a Names,
+}
+
+impl Position<'_> {
+    /// Logs `Activity` or `Activity: status`. `make quickstart` and the Flux plugin find these lines by their target.
+    pub(crate) fn report(self, subject: &str, line: &str) {
+        tracing::info!(target: "terraform_provider_inferadb::progress", "{}", self.format(subject, line));
+    }
+
+    fn format(self, subject: &str, line: &str) -> String {
+        let mut line = self.names.insert_into(line, false);
+        if let Some(first) = line.get_mut(..1) {
+            first.make_ascii_lowercase();
+        }
+        let text = line.split_once(": ").map_or_else(|| line.clone(), |(activity, status)| format!("{activity} ({status})"));
+        format!("step {} of {}: {subject}: {text}", self.step, self.total)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn messages_call_nodes_by_their_names() {
+        let names = &Names([("10.0.0.3".to_owned(), "general-0".to_owned())].into());
+        let position = Position { step: 7, total: 19, names };
+        assert_eq!(position.format("general-0", "Draining: 2 pods left"), "step 7 of 19: general-0: draining (2 pods left)");
+        let error = names.insert_into("`10.0.0.3` and `10.0.0.30`, then `10.0.0.3`", true);
+        assert_eq!(error, "`general-0` (10.0.0.3) and `10.0.0.30`, then `general-0`");
+    }
+}

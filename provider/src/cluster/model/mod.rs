@@ -1,0 +1,14 @@
+//! The schema of `inferadb_cluster`.
+
+mod cluster;
+mod groups;
+mod node;
+mod pools;
+mod snapshots;
+mod validators;
+
+pub(crate) use self::cluster::{ClusterModel, parse_region_id};
+pub(crate) use self::groups::{Autoscaling, Spot};
+pub(crate) use self::node::{Node, node_state, pool_value};
+pub(crate) use self::pools::{ControlPlane, WorkerPool};
+pub(crate) use self::snapshots::{EtcdSnapshots, RestoreFrom};

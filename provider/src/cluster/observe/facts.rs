@@ -1,0 +1,118 @@
+//! What the cloud, Talos, etcd and Kubernetes say about a cluster, whatever its configuration.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use planner::{Etcd, NodeName, PoolName};
+use serde::{Deserialize, Serialize};
+use talos::config::MachineConfig;
+use talos::version::TalosVersion;
+use zeroize::Zeroizing;
+
+/// Has no `Debug`, because machine configs contain secrets.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Facts {
+    pub(crate) machines: Vec<MachineFacts>,
+    pub(crate) groups: Vec<GroupFacts>,
+    /// The pools with machines that leave or have left their group.
+    pub(crate) detached: BTreeSet<String>,
+    /// The zones of nodes by name, also of those whose machines no longer exist.
+    pub(crate) zones: BTreeMap<String, String>,
+    /// The etcd members without a machine. `None` if no healthy member lists the members.
+    pub(crate) lost_members: Option<Vec<LostMember>>,
+    pub(crate) api_responds: bool,
+    pub(crate) has_ready_nodes: bool,
+    /// Whether Kubernetes has nodes of machines that no longer exist.
+    pub(crate) has_lost_nodes: bool,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct LostMember {
+    pub(crate) id: u64,
+    pub(crate) votes: bool,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct MachineFacts {
+    pub(crate) id: String,
+    /// `None` in the control plane.
+    pub(crate) pool: Option<String>,
+    pub(crate) index: u32,
+    pub(crate) zone: String,
+    pub(crate) machine_type: String,
+    /// Those that record changes to it.
+    pub(crate) tags: BTreeMap<String, String>,
+    /// Whether it runs and has its addresses.
+    pub(crate) is_started: bool,
+    pub(crate) is_unhealthy: bool,
+    pub(crate) is_target: bool,
+    /// `None` if it does not respond.
+    pub(crate) talos: Option<TalosFacts>,
+    /// `None` if it is not registered, or the API does not respond.
+    pub(crate) kubernetes: Option<KubernetesFacts>,
+    pub(crate) etcd: Option<Etcd>,
+    /// ID of its etcd member.
+    pub(crate) member: Option<u64>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct TalosFacts {
+    pub(crate) version: TalosVersion,
+    pub(crate) schematic: Option<String>,
+    /// The private state leaves it out if it follows from the attributes.
+    pub(crate) config: Option<Zeroizing<String>>,
+    /// Whether another config is staged for the next boot.
+    pub(crate) has_staged_config: bool,
+    /// Only if a tag refers to a boot.
+    pub(crate) boot_id: Option<String>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct KubernetesFacts {
+    pub(crate) name: String,
+    pub(crate) is_down: bool,
+    pub(crate) is_drained: bool,
+    /// Whether it has no provider ID, and does not wait for the cloud controller manager either.
+    pub(crate) lacks_provider_id: bool,
+    /// Those that a kubelet cannot set.
+    pub(crate) labels: BTreeMap<String, String>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct GroupFacts {
+    pub(crate) pool: String,
+    pub(crate) zone: String,
+    pub(crate) pool_zones: Vec<String>,
+    pub(crate) size: u32,
+    pub(crate) revision: String,
+    /// The revision and the type of each machine.
+    pub(crate) machines: Vec<(String, String)>,
+}
+
+impl Facts {
+    /// Returns whether etcd or the Kubernetes API has stopped responding.
+    pub(crate) fn sees_less_than(&self, previous: &Self) -> bool {
+        (previous.api_responds && !self.api_responds) || (previous.lost_members.is_some() && self.lost_members.is_none())
+    }
+
+    pub(crate) fn machine(&self, id: &str) -> Option<&MachineFacts> {
+        self.machines.iter().find(|machine| machine.id == id)
+    }
+}
+
+impl MachineFacts {
+    pub(crate) fn node(&self) -> NodeName {
+        NodeName { pool: self.pool.clone().map_or(PoolName::ControlPlane, PoolName::Workers), index: self.index }
+    }
+
+    /// Returns the machine config that it has reported, if the provider can parse it.
+    pub(crate) fn config(&self) -> Option<MachineConfig> {
+        let talos = self.talos.as_ref()?;
+        MachineConfig::parse(talos.config.as_ref()?, &talos.version).ok()
+    }
+
+    /// Returns whether a tag ends with the ID of the current boot.
+    pub(crate) fn was_tagged_in_this_boot(&self, key: &str) -> bool {
+        let boot_id = self.talos.as_ref().and_then(|talos| talos.boot_id.as_deref());
+        self.tags.get(key).zip(boot_id).is_some_and(|(value, boot_id)| value.ends_with(boot_id))
+    }
+}

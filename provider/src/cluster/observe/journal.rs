@@ -1,0 +1,49 @@
+//! What applies have done, as far as no API shows it. Without it, steps are only repeated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clouds::Machine;
+use planner::Task;
+use talos::config::MachineConfig;
+use talos::version::TalosVersion;
+use tokio::time::Instant;
+
+/// What the state says about the machine of a node.
+pub(crate) struct Record {
+    pub(crate) talos_version: Option<TalosVersion>,
+    pub(crate) schematic: Option<String>,
+    /// Fingerprint of the machine config with which it was healthy.
+    pub(crate) config: Option<String>,
+}
+
+/// Records by machine ID.
+pub(crate) type Records = BTreeMap<String, Record>;
+
+/// What the running apply has done. Keys are machine IDs.
+#[derive(Default)]
+pub(crate) struct Journal {
+    pub(crate) completed: BTreeSet<Task>,
+    /// With the time of their creation.
+    pub(crate) created: BTreeMap<String, (Machine, Instant)>,
+    /// Created or started, and not verified yet.
+    pub(crate) unverified: BTreeSet<String>,
+    /// Not worth a request yet.
+    pub(crate) booting: BTreeSet<String>,
+    pub(crate) deleted: BTreeSet<String>,
+    /// The last machine config that each has got.
+    pub(crate) configs: BTreeMap<String, MachineConfig>,
+
+    /// Learners that were not promoted while the apply waited.
+    pub(crate) stranded: BTreeSet<String>,
+    /// Left by an interrupted creation, with other secrets or another image.
+    pub(crate) unusable: BTreeSet<String>,
+    /// The pools whose groups have got their settings.
+    pub(crate) applied_pools: BTreeSet<String>,
+}
+
+impl Journal {
+    pub(crate) fn set_booting(&mut self, machine: &Machine) {
+        self.booting.insert(machine.id.clone());
+        self.unverified.insert(machine.id.clone());
+    }
+}

@@ -1,0 +1,138 @@
+//! Terraform's operations on `inferadb_cluster`. They turn its values into a spec, and what `execute` has done into a state.
+
+mod copies;
+mod create;
+mod delete;
+mod group_drift;
+mod import;
+mod infrastructure;
+mod newer_versions;
+mod plan;
+mod read;
+mod running_nodes;
+mod semantic_equality;
+mod token_issuer;
+mod update;
+mod volumes;
+
+pub(super) mod conditions;
+pub(super) mod data_source;
+
+use std::time::Duration;
+
+use tf_provider::{ApplyContext, DefaultTimeouts, Diagnostics, PlanContext, ReadContext, Resource, Timeouts, Value};
+
+use crate::cluster::model::ClusterModel;
+use crate::cluster::state::private::{ClusterPrivate, PlannedPrivate};
+use crate::provider_data::ProviderData;
+
+/// The `inferadb_cluster` resource.
+pub(crate) struct ClusterResource;
+
+impl Resource for ClusterResource {
+    const NAME: &'static str = "cluster";
+    const RESUMES_CREATE: bool = true;
+    const TIMEOUTS: DefaultTimeouts = DefaultTimeouts {
+        create: Duration::from_hours(1),
+        read: Duration::from_mins(5),
+        update: Duration::from_hours(2),
+        delete: Duration::from_mins(30),
+    };
+
+    type ProviderData = ProviderData;
+    type Model = ClusterModel;
+    type Private = ClusterPrivate;
+    type PlannedPrivate = PlannedPrivate;
+
+    fn timeouts(model: &ClusterModel) -> &Value<Timeouts> {
+        &model.timeouts
+    }
+
+    fn validate(&self, config: &ClusterModel, diagnostics: &mut Diagnostics) {
+        plan::config::validate(config, diagnostics);
+    }
+
+    async fn plan_create(
+        &self,
+        cx: &PlanContext<ProviderData>,
+        config: &ClusterModel,
+        plan: &mut ClusterModel,
+    ) -> Result<PlannedPrivate, Diagnostics> {
+        semantic_equality::use_config(config, plan);
+        Ok(PlannedPrivate { replacement: Box::pin(plan::create(cx, config, plan)).await?, approval: None })
+    }
+
+    async fn plan_update(
+        &self,
+        cx: &PlanContext<ProviderData>,
+        private: Option<&ClusterPrivate>,
+        prior: &ClusterModel,
+        config: &ClusterModel,
+        plan: &mut ClusterModel,
+    ) -> Result<PlannedPrivate, Diagnostics> {
+        semantic_equality::use_config(config, plan);
+        newer_versions::keep(cx, prior, plan);
+        semantic_equality::keep_equal(private.and_then(ClusterPrivate::bundle), config, prior, plan);
+        let approval = Box::pin(plan::update(cx, private, prior, config, plan)).await?;
+        Ok(PlannedPrivate { approval, ..PlannedPrivate::default() })
+    }
+
+    async fn plan_destroy(
+        &self,
+        cx: &PlanContext<ProviderData>,
+        _private: Option<&ClusterPrivate>,
+        prior: &ClusterModel,
+    ) -> Result<PlannedPrivate, Diagnostics> {
+        delete::check_protection(prior)?;
+        volumes::warn_before_destroy(cx, prior).await;
+        Ok(PlannedPrivate::default())
+    }
+
+    async fn create(
+        &self,
+        cx: &ApplyContext<Self>,
+        _planned_private: PlannedPrivate,
+        plan: ClusterModel,
+    ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+        Box::pin(create::create(cx, plan)).await
+    }
+
+    async fn read(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        private: Option<ClusterPrivate>,
+        state: ClusterModel,
+    ) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
+        Box::pin(read::read(cx, private, state)).await
+    }
+
+    async fn update(
+        &self,
+        cx: &ApplyContext<Self>,
+        private: Option<ClusterPrivate>,
+        planned_private: PlannedPrivate,
+        prior: ClusterModel,
+        plan: ClusterModel,
+    ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+        Box::pin(update::update(cx, private.unwrap_or_default(), planned_private.approval, prior, plan)).await
+    }
+
+    async fn delete(
+        &self,
+        cx: &ApplyContext<Self>,
+        _private: Option<ClusterPrivate>,
+        planned_private: PlannedPrivate,
+        prior: ClusterModel,
+    ) -> Result<(), Diagnostics> {
+        delete::delete(cx, &planned_private.replacement, &prior).await
+    }
+
+    async fn import(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        id: &str,
+    ) -> Result<(ClusterModel, Option<ClusterPrivate>), Diagnostics> {
+        let (state, private) = Box::pin(import::import(cx, id)).await?;
+        Ok((state, Some(private)))
+    }
+}

@@ -1,0 +1,228 @@
+//! Checks that need only the configuration and the state.
+
+use clouds::ProviderType;
+use talos::patch::Patch;
+use talos::version::{KubernetesVersion, TalosVersion};
+use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
+
+use super::kubernetes_upgrade::check_kubernetes_upgrade;
+use super::public_endpoint::check_public_endpoint;
+use super::talos_upgrade::{check_talos_upgrade, incompatible};
+use crate::cluster::model::{ClusterModel, WorkerPool};
+use crate::ids::RegionId;
+use crate::{capabilities, cidr};
+
+/// Checks combinations of attributes.
+pub(crate) fn validate(config: &ClusterModel, diagnostics: &mut Diagnostics) {
+    if config.control_plane.is_null() {
+        diagnostics.push(
+            Diagnostic::error("Missing `control_plane` block")
+                .detail("Add a `control_plane` block with `count` and `machine_type`.")
+                .at(path!("control_plane")),
+        );
+    }
+    let talos = config.talos_version.as_str().and_then(|version| TalosVersion::parse(version).ok());
+    let kubernetes = config.kubernetes_version.as_str().and_then(|version| KubernetesVersion::parse(version).ok());
+    if let (Some(talos), Some(kubernetes)) = (&talos, &kubernetes)
+        && let Err(error) = talos.check_kubernetes(kubernetes)
+    {
+        diagnostics.push(incompatible(&error));
+    }
+    if let Some(talos) = &talos {
+        check_patches(config, talos, diagnostics);
+    }
+    for (index, name, _) in config.pools() {
+        if config.pools().any(|(previous, other, _)| previous < index && other == name) {
+            diagnostics.push(
+                Diagnostic::error(format!("Two worker pools have the name `{name}`"))
+                    .detail("Change the `name` of one of them.")
+                    .at(path!("worker_pool").element(index).attribute("name")),
+            );
+        }
+    }
+    check_overlap(config, None, diagnostics);
+    check_images(config, diagnostics);
+    super::groups::validate_pools(config, diagnostics);
+    if let Some(region) = config.region_id.as_str().and_then(|id| id.parse::<RegionId>().ok()) {
+        check_capabilities(config, region.cloud_region.provider_type, diagnostics);
+    }
+}
+
+/// Refuses combinations of attributes that all decide which extensions new nodes have.
+fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
+    let attributes = [
+        ("image", config.image.is_known()),
+        ("extensions", config.extensions.is_known()),
+        ("schematic_id", config.schematic_id.is_known()),
+    ];
+    let set: Vec<&str> = attributes.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| name).collect();
+    if let [first, second, ..] = set[..] {
+        diagnostics.push(
+            Diagnostic::error(format!("`{first}` and `{second}` cannot be combined"))
+                .detail("Each of them decides which system extensions nodes have. Remove one.")
+                .at(Path::root().attribute(second)),
+        );
+    }
+}
+
+/// Refuses attributes that the cloud does not support. Usually, `region_id` and thus the cloud is known only in the plan.
+pub(super) fn check_capabilities(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
+    let supported = &cloud.descriptor().capabilities;
+    capabilities::check(cloud, supported.root_disks, disk_attributes(config), diagnostics);
+    capabilities::check(
+        cloud,
+        supported.root_disks,
+        [(!config.disk_kms_key_arn.is_null(), path!("disk_kms_key_arn"))],
+        diagnostics,
+    );
+    let firewall = [
+        (!config.kubernetes_api_allowed_cidrs.is_null(), path!("kubernetes_api_allowed_cidrs")),
+        (!config.talos_api_allowed_cidrs.is_null(), path!("talos_api_allowed_cidrs")),
+    ];
+    capabilities::check(cloud, supported.firewall, firewall, diagnostics);
+    let public_endpoint = [(!config.public_endpoint.is_null(), path!("public_endpoint"))];
+    capabilities::check(cloud, supported.private_topology, public_endpoint, diagnostics);
+    let extensions =
+        [(!config.extensions.is_null(), path!("extensions")), (!config.schematic_id.is_null(), path!("schematic_id"))];
+    capabilities::check(cloud, supported.extensions, extensions, diagnostics);
+    super::groups::check_support(config, cloud, diagnostics);
+    let integration = [(config.has_integration(), path!("cloud_integration"))].into_iter().chain(dependent_attributes(config));
+    capabilities::check(cloud, supported.cloud_integration, integration, diagnostics);
+    capabilities::check(cloud, supported.bucket_security, super::etcd_snapshots::security_attributes(config), diagnostics);
+}
+
+/// Returns the paths of all `disk_size` and `disk_type` attributes, and whether they are set.
+fn disk_attributes(config: &ClusterModel) -> Vec<(bool, Path)> {
+    let attributes = |block: Path, size: &Value<i64>, disk_type: &Value<String>| {
+        [(!size.is_null(), block.clone().attribute("disk_size")), (!disk_type.is_null(), block.attribute("disk_type"))]
+    };
+    let control_plane = config.control_plane.known();
+    let control_plane = control_plane.map(|block| attributes(path!("control_plane"), &block.disk_size, &block.disk_type));
+    let pools =
+        config.pools().map(|(index, _, pool)| attributes(path!("worker_pool").element(index), &pool.disk_size, &pool.disk_type));
+    control_plane.into_iter().chain(pools).flatten().collect()
+}
+
+/// Returns all `config_patches` attributes with their paths.
+pub(super) fn patch_lists(config: &ClusterModel) -> Vec<(Path, &Value<Vec<Value<String>>>)> {
+    let mut lists = vec![(path!("config_patches"), &config.config_patches)];
+    if let Some(control_plane) = config.control_plane.known() {
+        lists.push((path!("control_plane", "config_patches"), &control_plane.config_patches));
+    }
+    for (index, pool) in config.worker_pool.known().into_iter().flatten().enumerate() {
+        lists.push((path!("worker_pool").element(index).attribute("config_patches"), &pool.config_patches));
+    }
+    lists
+}
+
+fn check_patches(config: &ClusterModel, talos: &TalosVersion, diagnostics: &mut Diagnostics) {
+    for (path, list) in patch_lists(config) {
+        for (index, patch) in list.known().into_iter().flatten().enumerate() {
+            let Some(text) = patch.as_str() else { continue };
+            if let Err(error) = Patch::parse(text, talos) {
+                diagnostics.push(
+                    Diagnostic::error("Invalid machine config patch").detail(error.to_string()).at(path.clone().element(index)),
+                );
+            }
+        }
+    }
+}
+
+/// Refuses CIDR blocks for pods and services that overlap each other or the region's network, if it is known.
+pub(super) fn check_overlap(config: &ClusterModel, network: Option<&str>, diagnostics: &mut Diagnostics) {
+    let or_default = |value: &Value<String>, default: &str| match value {
+        Value::Null => Some(default.to_owned()),
+        value => value.as_str().map(str::to_owned),
+    };
+    let (Some(pods), Some(services)) =
+        (or_default(&config.pod_cidr, cidr::DEFAULT_POD_CIDR), or_default(&config.service_cidr, cidr::DEFAULT_SERVICE_CIDR))
+    else {
+        return;
+    };
+    let mut check = |attribute: &str, block: &str, other_name: &str, other: &str| {
+        if let Err(problem) = cidr::check_disjoint(&[(&format!("`{attribute}`"), block), (other_name, other)]) {
+            diagnostics.push(Diagnostic::error("CIDR blocks overlap").detail(problem).at(Path::root().attribute(attribute)));
+        }
+    };
+    check("pod_cidr", &pods, "`service_cidr`", &services);
+    if let Some(network) = network {
+        check("pod_cidr", &pods, "the region's network", network);
+        check("service_cidr", &services, "the region's network", network);
+    }
+}
+
+/// Checks all tags, including the provider's `default_tags`.
+pub(super) fn check_tags(plan: &ClusterModel, diagnostics: &mut Diagnostics) {
+    diagnostics.extend(crate::tags::check_all(&plan.tags_all).err());
+}
+
+/// Returns whether a value changes. An unknown value may turn out to be the prior one, so it does not count yet.
+fn is_changed<T: PartialEq>(prior: &Value<T>, plan: &Value<T>) -> bool {
+    !plan.is_unknown() && plan != prior
+}
+
+/// Refuses changes that are not supported on existing clusters.
+pub(super) fn check_update(prior: &ClusterModel, plan: &ClusterModel, cloud: ProviderType) -> Result<(), Diagnostics> {
+    let mut errors = Diagnostics::new();
+    if is_changed(&prior.talos_version, &plan.talos_version) {
+        errors.extend(check_talos_upgrade(prior, plan));
+    }
+    errors.extend(check_kubernetes_upgrade(prior, plan).err());
+    errors.extend(check_public_endpoint(prior, plan).err());
+    if let (Some(before), Some(after)) = (prior.control_plane.known(), plan.control_plane.known()) {
+        let machine_types = (&before.machine_type, &after.machine_type);
+        check_group(cloud, &path!("control_plane"), machine_types, (&before.disk_size, &after.disk_size), &mut errors);
+    }
+    for (index, name, after) in plan.pools() {
+        // Groups launch new nodes instead of changing disks, and so does a pool that had groups.
+        let has_fixed_nodes = |pool: &WorkerPool| pool.has_groups() == Some(false);
+        let Some(before) = prior.pool(name).filter(|before| has_fixed_nodes(before) && has_fixed_nodes(after)) else { continue };
+        let machine_types = (&before.machine_type, &after.machine_type);
+        let path = path!("worker_pool").element(index);
+        check_group(cloud, &path, machine_types, (&before.disk_size, &after.disk_size), &mut errors);
+    }
+    errors.into_result()
+}
+
+/// Refuses changes to the control plane or a pool that the cloud cannot make. Each pair has the prior and the planned value.
+fn check_group(
+    cloud: ProviderType,
+    path: &Path,
+    (type_before, type_after): (&Value<String>, &Value<String>),
+    (size_before, size_after): (&Value<i64>, &Value<i64>),
+    errors: &mut Diagnostics,
+) {
+    let descriptor = cloud.descriptor();
+    let machine_type = |value: &Value<String>| value.as_str().map(|name| descriptor.machine_type(name).to_owned());
+    let changes_type = !type_after.is_unknown() && machine_type(type_before) != machine_type(type_after);
+    if descriptor.capabilities.rebuilds_machines && changes_type {
+        errors.push(
+            Diagnostic::error("`machine_type` of existing nodes cannot be changed on this cloud")
+                .detail(
+                    "Restore the previous value. For workers, add a pool with the new value and apply. Then remove this pool.",
+                )
+                .at(path.clone().attribute("machine_type")),
+        );
+    }
+    if let (Some(before), Some(after)) = (size_before.known(), size_after.known())
+        && after < before
+    {
+        errors.push(
+            Diagnostic::error(format!("Disks cannot shrink from {before} to {after} GiB"))
+                .detail(format!("Set `disk_size` to {before} or more."))
+                .at(path.clone().attribute("disk_size")),
+        );
+    }
+}
+
+/// Returns the attributes that need `cloud_integration`, and whether they are set.
+pub(super) fn dependent_attributes(config: &ClusterModel) -> [(bool, Path); 6] {
+    [
+        (config.oidc_issuer_url.is_known(), path!("oidc_issuer_url")),
+        (config.control_plane_instance_profile.is_known(), path!("control_plane_instance_profile")),
+        (config.worker_instance_profile.is_known(), path!("worker_instance_profile")),
+        (config.permissions_boundary.is_known(), path!("permissions_boundary")),
+        (config.ecr_credentials.known() == Some(&true), path!("ecr_credentials")),
+        (config.delete_volumes.known() == Some(&true), path!("delete_volumes")),
+    ]
+}

@@ -1,0 +1,126 @@
+//! Plans `extensions` and `schematic_id`. Asks the Image Factory about new extensions.
+
+use clouds::{ProviderType, TalosInstaller};
+use talos::image_factory::ImageFactory;
+use talos::version::TalosVersion;
+use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
+
+use crate::cluster::model::ClusterModel;
+use crate::cluster::spec::extensions::{extension_names, with_official};
+use crate::provider_data::ProviderData;
+
+/// Sets both attributes in the plan. `cloud` is `None` while it is unknown, and `prior` is the state of an existing cluster.
+pub(super) async fn plan_extensions(
+    cx: &PlanContext<ProviderData>,
+    cloud: Option<ProviderType>,
+    prior: Option<&ClusterModel>,
+    config: &ClusterModel,
+    plan: &mut ClusterModel,
+) -> Result<(), Diagnostics> {
+    plan.extensions = config.extensions.clone();
+    plan.schematic_id = config.schematic_id.clone();
+    if config.schematic_id.is_unknown() {
+        plan.extensions = Value::unknown();
+        return Ok(());
+    }
+    // An import finds the extensions of a configured schematic, and the other way round.
+    let same_schematic = |plan: &ClusterModel| prior.filter(|prior| prior.schematic_id == plan.schematic_id);
+    if config.schematic_id.is_known() {
+        if let Some(prior) = same_schematic(plan) {
+            plan.extensions = prior.extensions.clone();
+        } else if let (Some(id), Some(host)) = (config.schematic_id.as_str(), cx.provider_data.image_factory_if_known())
+            && cloud.is_some_and(|cloud| cloud.descriptor().talos_installer.is_some())
+        {
+            check_schematic(host, id).await?;
+        }
+        return Ok(());
+    }
+    let names = extension_names(&config.extensions);
+    if names.as_ref().is_some_and(std::collections::BTreeSet::is_empty) {
+        return Ok(());
+    }
+    let installer = match cloud {
+        // Other checks refuse the attribute.
+        Some(cloud) => match &cloud.descriptor().talos_installer {
+            Some(installer) => Some(installer),
+            None => return Ok(()),
+        },
+        None => None,
+    };
+    plan.schematic_id = Value::unknown();
+    let (Some(names), Some(installer), Some(host)) = (names, installer, cx.provider_data.image_factory_if_known()) else {
+        return Ok(());
+    };
+    let Some(version) = plan.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok()) else { return Ok(()) };
+    let is_unchanged = |prior: &&ClusterModel| {
+        prior.schematic_id.is_known()
+            && prior.talos_version == plan.talos_version
+            && extension_names(&prior.extensions).as_ref() == Some(&names)
+    };
+    if let Some(prior) = prior.filter(is_unchanged) {
+        plan.schematic_id = prior.schematic_id.clone();
+        return Ok(());
+    }
+    plan.schematic_id = create_schematic(host, &version, installer, &names).await?.into();
+    if let Some(prior) = same_schematic(plan).filter(|prior| prior.extensions.is_known()) {
+        plan.extensions = prior.extensions.clone();
+    }
+    Ok(())
+}
+
+/// Refuses a schematic that does not exist. Ignores other errors, because older Image Factories do not return schematics.
+async fn check_schematic(host: &str, id: &str) -> Result<(), Diagnostic> {
+    match ImageFactory::new(host).schematic(id).await {
+        Err(talos::image_factory::Error::Refused { status: 404, message, .. }) if message.contains("schematic") => {
+            Err(Diagnostic::error(format!("The Image Factory `{host}` has no schematic `{id}`"))
+                .detail(
+                    "Correct the ID, or create the schematic. To use another Image Factory, set `image_factory` in the provider \
+                     configuration.",
+                )
+                .at(path!("schematic_id")))
+        }
+        Err(error) => {
+            tracing::info!(%error, "cannot check the schematic");
+            Ok(())
+        }
+        Ok(_) => Ok(()),
+    }
+}
+
+/// Checks that the extensions exist, and returns the ID of their schematic.
+async fn create_schematic(
+    host: &str,
+    version: &TalosVersion,
+    installer: &TalosInstaller,
+    names: &std::collections::BTreeSet<String>,
+) -> Result<String, Diagnostic> {
+    let factory = ImageFactory::new(host);
+    let failed = |error: talos::image_factory::Error| {
+        Diagnostic::error(format!("Cannot look up the extensions of Talos {version}"))
+            .detail(format!(
+                "{error}.\n\nCheck the connection to the Image Factory. To use another one, set `image_factory` in the provider \
+                 configuration."
+            ))
+            .at(path!("extensions"))
+    };
+    let available = factory.extensions(version).await.map_err(failed)?;
+    let missing: Vec<String> = names.difference(&available).map(|name| format!("`{name}`")).collect();
+    if !missing.is_empty() {
+        let (extensions, are, them) = if missing.len() == 1 { ("Extension", "is", "it") } else { ("Extensions", "are", "them") };
+        let available: Vec<&str> = available.iter().map(String::as_str).collect();
+        return Err(Diagnostic::error(format!("{extensions} {} {are} not available for Talos {version}", missing.join(", ")))
+            .detail(format!("Correct or remove {them}. The Image Factory `{host}` has: {}.", available.join(", ")))
+            .at(path!("extensions")));
+    }
+    factory.create_schematic(&with_official(installer, names)).await.map_err(failed)
+}
+
+/// Says in a list of changes which extensions the nodes get.
+pub(super) fn describe(plan: &ClusterModel) -> String {
+    let names = extension_names(&plan.extensions).unwrap_or_default();
+    match plan.schematic_id.as_str() {
+        None => "those of the official images".to_owned(),
+        Some(id) if names.is_empty() => format!("those of schematic {id}"),
+        Some(_) => names.into_iter().collect::<Vec<_>>().join(", "),
+    }
+}

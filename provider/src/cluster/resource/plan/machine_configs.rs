@@ -1,0 +1,75 @@
+//! Checks the planned machine configs.
+
+use std::collections::BTreeMap;
+
+use clouds::Cloud;
+use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
+
+use super::groups::{check_node_templates, with_groups};
+use crate::cluster::model::{ClusterModel, parse_region_id};
+use crate::cluster::spec::machine_config::ConfigGenerator;
+use crate::cluster::spec::nodes::DesiredNode;
+use crate::provider_data::ProviderData;
+
+/// Checks that Talos and Kubernetes accept the planned machine configs, and that the cloud accepts their size. The nodes of a
+/// pool differ only in their zone, so it checks the first of each.
+pub(super) async fn check_configs(
+    cx: &PlanContext<ProviderData>,
+    prior: Option<&ClusterModel>,
+    plan: &ClusterModel,
+    configs: &ConfigGenerator<'_>,
+    planned: &BTreeMap<String, DesiredNode>,
+    errors: &mut Diagnostics,
+) -> Result<(), Diagnostics> {
+    let connection = if plan.region_id.is_known() {
+        cx.provider_data.connection_if_known(&parse_region_id(&plan.region_id)?.cloud_region).await?
+    } else {
+        None
+    };
+    let cloud: Option<&dyn Cloud> = connection.as_ref().map(|connection| connection.cloud.as_ref());
+    if let Some(cloud) = cloud {
+        check_node_templates(cloud, plan, configs, errors);
+    }
+    let planned = &with_groups(None, plan, planned);
+    let mut groups_by_hostname: BTreeMap<String, Vec<&DesiredNode>> = BTreeMap::new();
+    let mut conflicts = Vec::new();
+    for node in planned.values().filter(|node| node.index == 0) {
+        match configs.check(node, cloud) {
+            Ok(config) => {
+                if node.is_control_plane() {
+                    errors.extend(super::pod_blocks::check_pod_blocks(prior, plan, &config));
+                }
+                conflicts.extend(super::integration::check_config(configs, node, &config).err());
+                if let Some(hostname) = config.hostname() {
+                    groups_by_hostname.entry(hostname.to_lowercase()).or_default().push(node);
+                }
+            }
+            Err(error) => errors.extend(error),
+        }
+    }
+    let shared: Vec<Diagnostic> =
+        groups_by_hostname.iter().filter_map(|(hostname, groups)| shared_hostname(hostname, groups, planned)).collect();
+    // A shared hostname is the greater problem, and has the same remedy.
+    errors.extend(if shared.is_empty() { conflicts } else { shared });
+    Ok(())
+}
+
+/// Returns the error for several nodes with the same hostname. In Kubernetes, they would be one node.
+fn shared_hostname(hostname: &str, groups: &[&DesiredNode], planned: &BTreeMap<String, DesiredNode>) -> Option<Diagnostic> {
+    let is_in_group = |node: &&DesiredNode| groups.iter().any(|group| group.role == node.role && group.pool == node.pool);
+    let count = planned.values().filter(is_in_group).count();
+    let attribute = match groups {
+        [group] => group.config_path().attribute("config_patches"),
+        _ => path!("config_patches"),
+    };
+    let names: Vec<String> = groups.iter().map(|group| group.group()).collect();
+    (count > 1).then(|| {
+        Diagnostic::error(format!("{count} nodes have the hostname `{hostname}`"))
+            .detail(format!(
+                "A patch sets it for all nodes of {}, but Kubernetes distinguishes nodes by their hostnames. Remove it from the patch. \
+                 Then each node gets its own.",
+                names.join(" and ")
+            ))
+            .at(attribute)
+    })
+}

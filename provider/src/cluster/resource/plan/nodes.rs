@@ -1,0 +1,117 @@
+//! Plans `nodes`: the result of the steps for each node.
+
+use std::collections::BTreeMap;
+
+use planner::{Action, ConfigChange, MachineId, Observation, Plan, Step};
+use tf_provider::{Diagnostics, Value};
+
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::model::{ClusterModel, Node, pool_value};
+use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::nodes::DesiredNode;
+
+/// Returns a node that the apply creates.
+pub(super) fn new_node(plan: &ClusterModel, node: &DesiredNode, machine_type: Option<&String>) -> Node {
+    Node {
+        role: node.role.as_str().into(),
+        pool: pool_value(node.role, &node.pool),
+        machine_type: machine_type.map_or_else(Value::unknown, |name| name.as_str().into()),
+        zone: Value::unknown(),
+        instance_id: Value::unknown(),
+        private_ip: Value::unknown(),
+        public_ip: Value::unknown(),
+        talos_version: plan.canonical_talos_version().map_or_else(Value::unknown, Value::from),
+        schematic_id: plan.new_node_schematic(),
+        config: Value::unknown(),
+        reboots: 0.into(),
+    }
+}
+
+pub(super) struct PlannedNodes<'a> {
+    pub(super) spec: &'a Spec,
+    pub(super) keyring: &'a Keyring,
+    pub(super) prior: &'a ClusterModel,
+    pub(super) plan: &'a ClusterModel,
+    pub(super) observed: &'a Observation,
+    pub(super) steps: &'a Plan,
+    /// Whether the planner has had the real zones for new machines.
+    pub(super) knows_zones: bool,
+}
+
+impl PlannedNodes<'_> {
+    pub(super) fn all(&self) -> Result<BTreeMap<String, Node>, Diagnostics> {
+        let mut actions: BTreeMap<&MachineId, Vec<Action>> = BTreeMap::new();
+        for planned in &self.steps.steps {
+            let Step::Nodes { action, targets, .. } = &planned.step else { continue };
+            for target in targets {
+                actions.entry(&target.id).or_default().push(*action);
+            }
+        }
+        let mut nodes = BTreeMap::new();
+        for machine in &self.steps.result.machines {
+            let name = machine.node.to_string();
+            let Some(desired) = self.spec.nodes.get(&name) else { continue };
+            let node = match self.prior.node(&name).filter(|node| node.instance_id.as_str() == Some(&machine.id.0)) {
+                Some(existing) => {
+                    self.changed(existing, desired, machine, actions.get(&machine.id).map_or(&[], Vec::as_slice))?
+                }
+                None => self.replaced(desired, machine),
+            };
+            nodes.insert(name, node);
+        }
+        Ok(nodes)
+    }
+
+    fn replaced(&self, desired: &DesiredNode, machine: &planner::Machine) -> Node {
+        let mut node = new_node(self.plan, desired, Some(&machine.machine_type));
+        if self.knows_zones {
+            node.zone = machine.zone.as_str().into();
+        }
+        // An unhealthy machine may recover before the apply, and one of an interrupted apply has a history.
+        if self.observed.machines.iter().any(|old| old.id == machine.id || (old.node == machine.node && old.is_unhealthy)) {
+            (node.talos_version, node.schematic_id, node.reboots) = (Value::unknown(), Value::unknown(), Value::unknown());
+        }
+        node
+    }
+
+    fn changed(
+        &self,
+        existing: &Node,
+        desired: &DesiredNode,
+        machine: &planner::Machine,
+        actions: &[Action],
+    ) -> Result<Node, Diagnostics> {
+        let mut node = existing.clone();
+        for action in actions {
+            match action {
+                Action::Start => {
+                    (node.instance_id, node.private_ip, node.public_ip) = (Value::unknown(), Value::unknown(), Value::unknown());
+                }
+                Action::Contact if node.talos_version.is_null() => {
+                    (node.talos_version, node.schematic_id) = (Value::unknown(), Value::unknown());
+                }
+                Action::Rebuild => {
+                    (node.instance_id, node.talos_version) = (Value::unknown(), format!("v{}", machine.talos).into());
+                }
+                Action::UpgradeTalos => {
+                    node.talos_version = format!("v{}", machine.talos).into();
+                    node.schematic_id = self.plan.node_schematic().unwrap_or(node.schematic_id);
+                }
+                Action::Configure(ConfigChange::Unknown) => node.reboots = Value::unknown(),
+                _ => {}
+            }
+            if let Some(reboots) = node.reboots.known_mut().filter(|_| action.reboots() && *action != Action::Rebuild) {
+                *reboots += 1;
+            }
+        }
+        // All configs contain the endpoint and the CAs, and those of the control plane the issuer.
+        let has_new_issuer = desired.is_control_plane() && self.plan.oidc_issuer_url.is_unknown();
+        if self.plan.endpoint.is_unknown() || has_new_issuer || self.keyring.is_rotating() {
+            node.config = Value::unknown();
+        } else if machine.config == ConfigChange::None && machine.is_verified {
+            let config = self.spec.configs(&self.keyring.bundle).node_config(desired, &machine.zone, &machine.machine_type)?;
+            node.config = config.fingerprint().into();
+        }
+        Ok(node)
+    }
+}

@@ -1,0 +1,159 @@
+//! Asks the planner what the apply will do, and shows it.
+
+use planner::{Approval, MachineId, Observation, Phase, Plan, Refusal, Step};
+use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value};
+
+use super::nodes::PlannedNodes;
+use super::replacements::check_hostname;
+use super::warnings::{warn_about_generations, warn_about_result, warn_about_volumes};
+use super::zones::{current_zones, read_zones};
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::execute::refusals::explain_refusal;
+use crate::cluster::model::ClusterModel;
+use crate::cluster::observe::compare::Comparison;
+use crate::cluster::observe::journal::Journal;
+use crate::cluster::spec::cluster::Spec;
+use crate::cluster::state::private::ClusterPrivate;
+use crate::cluster::state::recorder::records_of;
+use crate::provider_data::ProviderData;
+
+/// Plans the steps of an update and the attributes that they change. Returns what the apply may disrupt, if there are steps.
+pub(super) async fn plan_steps(
+    cx: &PlanContext<ProviderData>,
+    private: Option<&ClusterPrivate>,
+    prior: &ClusterModel,
+    plan: &mut ClusterModel,
+) -> Result<Option<Approval>, Diagnostics> {
+    if plan.ca_generation != prior.ca_generation {
+        renew(&mut plan.kubeconfig);
+        renew(&mut plan.talosconfig);
+    }
+    let Some(spec) = &Spec::parse(plan) else {
+        cx.warn(without_steps(
+            prior,
+            "They depend on values that are known only after the apply has begun, and can include reboots and replacements. \
+             To see them first, apply what the cluster depends on with `-target`.",
+        ));
+        set_unknown(private, plan);
+        return Ok(None);
+    };
+    let Some(ClusterPrivate { keyring: Some(keyring), facts: Some(facts), .. }) = private else {
+        if plan != prior {
+            cx.warn(without_steps(
+                prior,
+                "No refresh has read its nodes, so the apply stops before it reboots or deletes one. Plan without \
+                 `-refresh=false`.",
+            ));
+            set_unknown(private, plan);
+        }
+        return Ok(None);
+    };
+    let keyring = &keyring.clone().for_generation(spec.ca_generation)?;
+    let (prior_spec, records, journal) = (Spec::parse(prior), &records_of(prior), &Journal::default());
+    let observed = &Comparison { spec, prior: prior_spec.as_ref(), keyring, facts, records, journal, phase: Phase::Running }
+        .observation()?;
+
+    // Reading the zones costs calls, so an unchanged cluster does without.
+    let mut target = spec.for_planner(&current_zones(spec, facts))?;
+    let is_unchanged = plan == prior && planner::plan(&target, observed).is_ok_and(|steps| steps.steps.is_empty());
+    let zones = if is_unchanged { None } else { read_zones(cx, spec).await? };
+    if let Some(zones) = &zones {
+        target = spec.for_planner(zones)?;
+    }
+    let steps = match planner::plan(&target, observed) {
+        Ok(steps) => steps,
+        Err(refusal) => return refuse(cx, spec, &refusal, private, prior, plan),
+    };
+    check_hostnames(spec, keyring, &steps)?;
+    warn_about_generations(cx, spec, prior_spec.as_ref(), observed);
+    if !steps.steps.is_empty() {
+        let detail = steps.describe(&target, observed, &super::extensions::describe(plan));
+        cx.warn(Diagnostic::warning(format!("Nodes of cluster `{}` will change", spec.id.name)).detail(detail));
+    }
+    warn_about_result(cx, spec, &steps.warnings, Some(facts));
+    Box::pin(warn_about_volumes(cx, prior, keyring, &steps.warnings)).await;
+
+    let nodes = PlannedNodes { spec, keyring, prior, plan, observed, steps: &steps, knows_zones: zones.is_some() }.all()?;
+    if keyring.is_rotating() {
+        renew(&mut plan.kubeconfig);
+    }
+    if keyring.is_rotating() || nodes.values().any(|node| node.pool.is_null() && node.private_ip.is_unknown()) {
+        renew(&mut plan.talosconfig);
+    }
+    plan.nodes = Value::Known(nodes.into_iter().map(|(name, node)| (name, node.into())).collect());
+    if steps.steps.is_empty() {
+        return Ok(None);
+    }
+    // Terraform applies only plans in which an attribute changes.
+    if plan.nodes == prior.nodes && plan.drift == prior.drift {
+        plan.drift = Value::unknown();
+    }
+    Ok(Some(Approval::of(observed, &steps)))
+}
+
+/// Checks the zones of a new cluster.
+pub(super) async fn check_new_steps(cx: &PlanContext<ProviderData>, plan: &ClusterModel) -> Result<(), Diagnostics> {
+    let Some(spec) = &Spec::parse(plan) else { return Ok(()) };
+    let Some(zones) = read_zones(cx, spec).await? else { return Ok(()) };
+    let nothing = Observation { phase: Phase::Creating { restores: false, may_have_etcd: false }, ..Observation::default() };
+    let steps = planner::plan(&spec.for_planner(&zones)?, &nothing)
+        .map_err(|refusal| explain_refusal(spec, &refusal, Diagnostic::error))?;
+    warn_about_result(cx, spec, &steps.warnings, None);
+    Ok(())
+}
+
+/// A wrong configuration is an error. A broken cluster is a warning and fails the apply, because Terraform also plans an update
+/// before the `-replace` that restores it.
+fn refuse(
+    cx: &PlanContext<ProviderData>,
+    spec: &Spec,
+    refusal: &Refusal,
+    private: Option<&ClusterPrivate>,
+    prior: &ClusterModel,
+    plan: &mut ClusterModel,
+) -> Result<Option<Approval>, Diagnostics> {
+    if !matches!(refusal, Refusal::LostQuorum { .. } | Refusal::Unhealthy(_)) {
+        return Err(explain_refusal(spec, refusal, Diagnostic::error).into());
+    }
+    cx.warn(explain_refusal(spec, refusal, Diagnostic::warning));
+    // To replace the cluster, users must be able to disable its protection. The apply then does only that.
+    if prior.deletion_protection.known() == Some(&true) && plan.deletion_protection.known() == Some(&false) {
+        let ClusterModel { nodes, drift, kubeconfig, talosconfig, .. } = prior.clone();
+        (plan.nodes, plan.drift, plan.kubeconfig, plan.talosconfig) = (nodes, drift, kubeconfig, talosconfig);
+        return Ok(None);
+    }
+    set_unknown(private, plan);
+    let unhealthy = private.and_then(|private| private.facts.as_ref()).into_iter().flat_map(|facts| &facts.machines);
+    Ok(Some(Approval::of_refusal(unhealthy.filter(|it| it.is_unhealthy).map(|machine| MachineId(machine.id.clone())))))
+}
+
+fn without_steps(prior: &ClusterModel, detail: &str) -> Diagnostic {
+    Diagnostic::warning(format!("Cannot show the steps for cluster `{}`", prior.name.as_str().unwrap_or_default())).detail(detail)
+}
+
+/// Plans new credentials, if the state has any.
+fn renew(credentials: &mut Value<String>) {
+    if credentials.is_known() {
+        *credentials = Value::unknown();
+    }
+}
+
+/// Marks all attributes as unknown that steps can change.
+fn set_unknown(private: Option<&ClusterPrivate>, plan: &mut ClusterModel) {
+    (plan.nodes, plan.drift) = (Value::unknown(), Value::unknown());
+    renew(&mut plan.talosconfig);
+    if private.and_then(|private| private.keyring.as_ref()).is_some_and(Keyring::is_rotating) {
+        renew(&mut plan.kubeconfig);
+    }
+}
+
+fn check_hostnames(spec: &Spec, keyring: &Keyring, steps: &Plan) -> Result<(), Diagnostics> {
+    for planned in &steps.steps {
+        let Step::Create { nodes, .. } = &planned.step else { continue };
+        for (new, node) in nodes.iter().filter(|new| new.replaces.is_some()).filter_map(|new| Some((new, spec.node(&new.node)?)))
+        {
+            check_hostname(&spec.configs(&keyring.bundle), &new.zone, &node)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,191 @@
+//! Refreshes the state of a cluster from the cloud and its nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clouds::{Cloud, ClusterState, Groups, Machine};
+use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
+
+use super::group_drift::drift_of_groups;
+use super::plan::credentials::expiring_credentials;
+use super::running_nodes::refresh_nodes;
+use super::{copies, token_issuer};
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::model::{ClusterModel, parse_region_id};
+use crate::cluster::observe::facts::Facts;
+use crate::cluster::observe::survey::{Survey, ingress_targets};
+use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::endpoints::set_endpoints;
+use crate::cluster::state::private::ClusterPrivate;
+use crate::cluster::state::recorder::records_of;
+use crate::provider_data::ProviderData;
+use crate::{deletion_protection, diagnostics, ownership};
+
+/// Stands for the URL of a missing load balancer. Nothing connects to it.
+const NO_ENDPOINT: &str = "https://missing.invalid";
+
+/// Reads the cluster's cloud resources, and what its nodes run.
+pub(super) async fn read(
+    cx: &ReadContext<ProviderData>,
+    private: Option<ClusterPrivate>,
+    mut state: ClusterModel,
+) -> Result<Option<(ClusterModel, Option<ClusterPrivate>)>, Diagnostics> {
+    let id = state.id.as_str().unwrap_or_default().to_owned();
+    let region_id = parse_region_id(&state.region_id)?;
+    let connection = cx.provider_data.connection_for(&id, &region_id.cloud_region, &state.environment, &state.account_id).await?;
+    let cloud = connection.cloud.as_ref();
+    let summary = format!("Cannot read cluster `{id}`");
+    let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
+
+    let ownership_id = state.ownership_id.as_str().unwrap_or_default();
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.security_group_id.as_str()).await.map_err(failed)?
+    else {
+        tracing::info!(cluster = id, "the cluster no longer exists, or another state has adopted it");
+        return Ok(None);
+    };
+    let (cluster, machines) = tokio::try_join!(cloud.read_cluster(&anchor.id), cloud.machines(&anchor.id)).map_err(failed)?;
+    let Some(mut cluster) = cluster else { return Ok(None) };
+    cluster.drift.extend(deletion_protection::drift(anchor, &state.deletion_protection));
+    let existing = machines.clone();
+    let (machines, spares) = copies::select_nodes(machines, &state);
+    if let Some(warning) = copies::warning(state.name.as_str().unwrap_or_default(), &cluster.copies) {
+        cx.warn(warning);
+    }
+    let ClusterPrivate { keyring, facts: previous, .. } = private.unwrap_or_default();
+    let keyring = load_keyring(cloud, keyring, &existing).await;
+    cx.provider_data.planned.add_state(ownership_id);
+
+    state.status = ownership::status(anchor).into();
+    state.deletion_protection = deletion_protection::refresh(anchor, &state.deletion_protection);
+    state.security_group_id = cluster.anchor_id.as_str().into();
+    state.tags_all = crate::tags::refresh(&state.tags_all, &cluster.tags);
+    set_endpoints(&mut state, &cluster);
+    if let Some(public) = cluster.public_api {
+        state.public_endpoint = public.into();
+    }
+    let bundle = keyring.as_ref().map(|keyring| &keyring.bundle);
+    let has_switched = cluster.integration.as_ref().is_some_and(|integration| integration.previous_issuer.is_some());
+    if let (true, false, Some(bundle)) = (has_switched, state.has_integration(), bundle) {
+        token_issuer::read_attributes(&mut state, &cluster, bundle)?;
+    }
+    if state.has_integration() && (cluster.token_issuer.is_none() || cluster.integration.is_none()) {
+        cluster.drift.push("the security group of the nodes has lost its tags for `cloud_integration`".to_owned());
+    }
+    if state.has_integration() && state.cloud_cluster_id.is_null() {
+        let controller = region_id.cloud_region.descriptor().cloud_controller.as_ref();
+        let name = state.name.as_str().unwrap_or_default();
+        state.cloud_cluster_id = controller.map(|controller| (controller.cluster_id)(&region_id.scope(), name)).into();
+    }
+    cluster.drift.extend(token_issuer::drift(cloud, anchor, bundle).await.map_err(failed)?);
+    set_drift(&mut state, &cluster, &spares);
+
+    let groups = cloud.groups(&anchor.id).await.map_err(failed)?;
+    let mut facts = None;
+    if let Some(keyring) = keyring.as_ref().filter(|_| anchor.finished) {
+        let listed = Listed { cloud, cluster: &cluster, machines: &existing, groups: &groups };
+        facts = Some(Box::pin(listed.survey(cx, &state, keyring, previous)).await?);
+    }
+    let keyring = keyring.map(|keyring| match &facts {
+        Some(facts) if keyring.is_rotating() && facts.has_rotated(&keyring) => keyring.finish_rotation(),
+        _ => keyring,
+    });
+    let observed = facts.as_ref().zip(keyring.as_ref());
+    refresh_nodes(&mut state, region_id.cloud_region.provider_type, &machines, observed);
+    let spec = Spec::parse(&state).filter(|_| anchor.finished);
+    if let (Some(spec), Some(drift)) = (&spec, state.drift.known_mut()) {
+        let of_groups = drift_of_groups(spec, keyring.as_ref().map(|keyring| &keyring.bundle), &groups);
+        drift.extend(of_groups.into_iter().chain(facts.iter().flat_map(|facts| drift_of_targets(spec, facts))).map(Value::from));
+    }
+    let facts = facts.zip(spec.as_ref().zip(keyring.as_ref())).map(|(facts, (spec, keyring))| facts.compact(spec, keyring));
+    let private = ClusterPrivate { keyring, facts, expiring: expiring_credentials(&state) };
+    Ok(Some((state, Some(private))))
+}
+
+/// What the cloud has returned for a cluster.
+struct Listed<'a> {
+    cloud: &'a dyn Cloud,
+    cluster: &'a ClusterState,
+    machines: &'a [Machine],
+    groups: &'a Groups,
+}
+
+impl Listed<'_> {
+    /// Reads the facts for the next plan, and warns about nodes that do not respond.
+    async fn survey(
+        &self,
+        cx: &ReadContext<ProviderData>,
+        state: &ClusterModel,
+        keyring: &Keyring,
+        previous: Option<Facts>,
+    ) -> Result<Facts, Diagnostics> {
+        let Self { cloud, cluster, machines, groups } = *self;
+        let impaired = cloud.impaired_machines().await.unwrap_or_else(|error| {
+            cx.warn(Diagnostic::warning("Cannot check whether the cloud reports nodes as unhealthy").detail(format!("{error}.")));
+            BTreeMap::new()
+        });
+        let mut targets = BTreeMap::new();
+        let failed = |error: clouds::Error| diagnostics::read_error("Cannot read the region of the cluster", &error);
+        // Behind a closed firewall, no worker serves. So only the clusters with the ingress cost calls.
+        if cluster.allows_ingress
+            && let Some(anchor) = ownership::region(cloud, &parse_region_id(&state.region_id)?.scope()).await.map_err(failed)?
+            && let Some(region) = cloud.read_region(&anchor.id).await.map_err(failed)?
+        {
+            targets = ingress_targets(cloud, &region).await?;
+        }
+        let (talos, kubernetes) = keyring.connect(state.endpoint.as_str().unwrap_or(NO_ENDPOINT))?;
+        let recorded = state.nodes.known().into_iter().flatten();
+        let recorded = recorded.filter_map(|(name, node)| Some((name.clone(), node.known()?.zone.known()?.clone())));
+        let survey = Survey {
+            machines,
+            groups,
+            impaired: &impaired,
+            targets: &targets,
+            awaits_public_addresses: machines.iter().any(|machine| machine.public_ip.is_some()),
+            talos: &talos,
+            kubernetes: state.endpoint.is_known().then_some(&kubernetes),
+            booting: &BTreeSet::new(),
+            records: &records_of(state),
+            zones: previous.into_iter().flat_map(|facts| facts.zones).chain(recorded).collect(),
+        };
+        let (facts, silent) = survey.read().await;
+        if let Some(name) = state.name.as_str().filter(|_| !silent.is_empty()) {
+            let summary = format!("{} of {} nodes of cluster `{name}` do not respond", silent.len(), machines.len());
+            cx.warn(Diagnostic::warning(summary).detail(format!(
+                "Their versions and machine configs in the state may be outdated. Check that the nodes run and that Terraform can \
+                 reach their Talos API.\n{}",
+                silent.join("\n")
+            )));
+        }
+        Ok(facts)
+    }
+}
+
+fn drift_of_targets(spec: &Spec, facts: &Facts) -> Vec<String> {
+    let workers = facts.machines.iter().filter(|machine| machine.pool.is_some() && machine.talos.is_some());
+    let verb = if spec.ingress { "is not" } else { "is still" };
+    let wrong = workers.filter(|machine| machine.is_target != spec.ingress);
+    wrong.map(|machine| format!("node `{}` {verb} a target of the ingress load balancer", machine.node())).collect()
+}
+
+/// Terraform loses the private state if the provider is killed during an update. Without the secrets, a plan cannot show steps.
+async fn load_keyring(cloud: &dyn Cloud, recorded: Option<Keyring>, machines: &[Machine]) -> Option<Keyring> {
+    let loaded = Keyring::load(cloud, recorded.clone(), machines).await;
+    loaded
+        .inspect_err(|errors| tracing::warn!(%errors, "cannot read the secrets that the state lacks"))
+        .ok()
+        .flatten()
+        .or(recorded)
+}
+
+/// Sets `drift` of a finished cluster. Without an API load balancer there are no endpoints, because a new one gets another
+/// address.
+fn set_drift(state: &mut ClusterModel, cluster: &ClusterState, spares: &[Machine]) {
+    if state.status.as_str() != Some(ownership::READY) {
+        return;
+    }
+    state.drift = copies::drift(cluster, spares);
+    if cluster.api_address.is_empty() {
+        state.endpoint = Value::Null;
+        state.internal_endpoint = Value::Null;
+        state.talos_endpoint = Value::Null;
+    }
+}

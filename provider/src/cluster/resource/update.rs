@@ -1,0 +1,128 @@
+//! Updates a cluster in place.
+
+use std::sync::Mutex;
+
+use clouds::{AnchorTag, ClusterState, OwnershipId};
+use planner::Approval;
+use tf_provider::{Diagnostic, Diagnostics};
+
+use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
+use super::{copies, token_issuer};
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::access::region_context::RegionContext;
+use crate::cluster::execute::converge::converge;
+use crate::cluster::execute::handover::may_leave_ingress;
+use crate::cluster::execute::run::{Mode, Run};
+use crate::cluster::model::ClusterModel;
+use crate::cluster::snapshots::store::store_secrets;
+use crate::cluster::spec::cluster::Spec;
+use crate::cluster::state::private::ClusterPrivate;
+use crate::cluster::state::recorder::{Apply, StateRecorder};
+use crate::{deletion_protection, diagnostics, ownership};
+
+/// Updates the firewall and the load balancer, and then the nodes. `approval` is `None` if the plan has shown no steps.
+pub(super) async fn update(
+    cx: &dyn Apply,
+    private: ClusterPrivate,
+    approval: Option<Approval>,
+    prior: ClusterModel,
+    mut plan: ClusterModel,
+) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
+    let (planned, prior_spec) = (Spec::require(&plan)?, Spec::parse(&prior));
+    let (id, name) = (&planned.id, &planned.id.name);
+    let connection =
+        cx.provider().connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
+    let cloud = connection.cloud.as_ref();
+    let summary = format!("Cannot update cluster `{name}`");
+    let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
+    let ownership_id = OwnershipId(prior.ownership_id.known().cloned().ok_or_else(|| modified_by_another_run(name))?);
+    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.security_group_id.as_str()).await.map_err(failed)?;
+    let anchor = anchor.ok_or_else(|| modified_by_another_run(name))?;
+    deletion_protection::apply(cloud, &anchor, &plan.deletion_protection).await.map_err(failed)?;
+    // Other programs can take snapshots before the next apply does.
+    if let Some(secrets) = private.bundle().filter(|_| plan.etcd_snapshots != prior.etcd_snapshots) {
+        store_secrets(cloud, &planned, secrets).await?;
+    }
+    // These settings do not concern the nodes. Users can change them even if etcd has lost its quorum.
+    let with_planned_settings = ClusterModel {
+        deletion_protection: plan.deletion_protection.clone(),
+        delete_volumes: plan.delete_volumes.clone(),
+        drain_timeout: plan.drain_timeout.clone(),
+        timeouts: plan.timeouts.clone(),
+        etcd_snapshots: plan.etcd_snapshots.clone(),
+        restore_from: plan.restore_from.clone(),
+        ..prior.clone()
+    };
+    if with_planned_settings == plan && approval.is_none() {
+        return Ok((plan, private));
+    }
+
+    let region_context = RegionContext::open(cx.provider(), id.region.clone()).await?;
+    let machines = cloud.machines(&anchor.id).await.map_err(failed)?;
+    let keyring = Keyring::load(cloud, private.keyring, &machines).await?.ok_or_else(|| missing_secrets(name))?;
+    // The state starts with the prior values. Each step records what it has changed.
+    let recorder = StateRecorder::new(cx, prior.clone(), ClusterPrivate::new(keyring.clone()));
+    let observer = |cluster: &ClusterState| recorder.set_cluster(cluster);
+    let apply = clouds::ApplyContext::new(&ownership_id, Some(&anchor)).observed_by(&observer);
+    let cluster = cloud.apply_cluster(&cluster_spec(&region_context, name, &plan)?, &apply).await.map_err(failed)?;
+    recorder.update(|model, _| {
+        model.kubernetes_api_allowed_cidrs = plan.kubernetes_api_allowed_cidrs.clone();
+        model.talos_api_allowed_cidrs = plan.talos_api_allowed_cidrs.clone();
+        model.tags = plan.tags.clone();
+        model.tags_all = plan.tags_all.clone();
+        model.drain_timeout = plan.drain_timeout.clone();
+        model.delete_volumes = plan.delete_volumes.clone();
+        model.control_plane_instance_profile = plan.control_plane_instance_profile.clone();
+        model.worker_instance_profile = plan.worker_instance_profile.clone();
+        model.permissions_boundary = plan.permissions_boundary.clone();
+        model.disk_kms_key_arn = plan.disk_kms_key_arn.clone();
+    });
+
+    token_issuer::apply(&region_context, &cluster, &mut plan, &keyring.bundle).await?;
+
+    // A new load balancer has another address than the one in the plan.
+    let recorded = recorder.current().0;
+    let plan = ClusterModel {
+        endpoint: recorded.endpoint,
+        internal_endpoint: recorded.internal_endpoint,
+        talos_endpoint: recorded.talos_endpoint,
+        ..plan
+    };
+    let mut spec = Spec::require(&plan)?;
+    spec.ingress &= region_context.region.ingress.is_some();
+    if !spec.ingress && cluster.allows_ingress {
+        let is_announced = prior.ingress == plan.ingress;
+        spec.ingress = !may_leave_ingress(cx, &region_context, &spec, &anchor.id, is_announced).await?;
+    }
+    let run = Run {
+        spec: &spec,
+        mode: Mode::Update {
+            prior: prior_spec.as_ref(),
+            facts: private.facts.as_ref(),
+            approval: &approval.unwrap_or_default(),
+            record_integration: &|| recorder.update(|model, _| token_issuer::copy_attributes(&plan, model)),
+        },
+        region_context: &region_context,
+        cluster: &cluster,
+        recorder: &recorder,
+        journal: Mutex::default(),
+        deadline: cx.deadline(),
+    };
+    let (keyring, facts) = Box::pin(converge(&run, keyring.for_generation(spec.ca_generation)?)).await?;
+
+    // Somebody may have removed the tag. Without it, another state could adopt the cluster.
+    if !anchor.finished {
+        cloud.tag_anchor(&anchor, &AnchorTag::Finished).await.map_err(failed)?;
+    }
+    let (nodes, drift) = (recorder.nodes_as_planned(&spec, &plan), copies::remaining_drift(&prior.drift));
+    final_state(ClusterModel { drift, nodes, ..plan.clone() }, keyring, facts)
+}
+
+fn missing_secrets(name: &str) -> Diagnostics {
+    Diagnostic::error(format!("The state has no secrets of cluster `{name}`"))
+        .detail(
+            "They cannot be read from the user data of the control-plane nodes either. Nothing was changed. Restore a state file \
+             that has them.",
+        )
+        .into()
+}

@@ -1,0 +1,175 @@
+//! The configuration of a cluster without Terraform's unknown and null values.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use clouds::ProviderType;
+use planner::{NodeName, Trust};
+use sha2::{Digest, Sha256};
+use talos::config::MachineConfig;
+use talos::secrets::SecretsBundle;
+use talos::version::{KubernetesVersion, TalosVersion};
+use tf_provider::{Diagnostic, Diagnostics, Value};
+
+use super::extensions::{Schematic, extension_names};
+use super::groups::{DesiredGroup, desired_groups};
+use super::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
+use super::nodes::{DesiredNode, desired_nodes};
+use super::snapshots::SnapshotSettings;
+use crate::cluster::model::{ClusterModel, WorkerPool, parse_region_id};
+use crate::ids::MemberId;
+use crate::values::string_map;
+
+/// What a cluster should be.
+#[derive(Clone)]
+pub(crate) struct Spec {
+    pub(crate) id: MemberId,
+    pub(crate) input: ConfigInput,
+    /// By name.
+    pub(crate) nodes: BTreeMap<String, DesiredNode>,
+    /// By the name of the pool.
+    pub(crate) groups: BTreeMap<String, DesiredGroup>,
+    /// Of all worker pools, also of empty ones.
+    pub(crate) rollouts: BTreeMap<String, Rollout>,
+    pub(crate) node_generations: BTreeMap<String, u32>,
+    pub(crate) ca_generation: u32,
+    pub(crate) image: Option<String>,
+    pub(crate) extensions: BTreeSet<String>,
+    pub(crate) schematic: Schematic,
+    pub(crate) ingress: bool,
+    pub(crate) drain_timeout: Duration,
+    pub(crate) disk_key: Option<String>,
+    pub(crate) worker_profile: Option<String>,
+    pub(crate) autoscaling_role: Option<String>,
+    pub(crate) snapshots: Option<SnapshotSettings>,
+    pub(crate) tags: BTreeMap<String, String>,
+}
+
+/// How fast the nodes of a pool change.
+#[derive(Clone, Copy)]
+pub(crate) struct Rollout {
+    pub(crate) max_surge: usize,
+    pub(crate) max_unavailable: usize,
+}
+
+impl Spec {
+    /// Returns `None` while a value is unknown that decides what happens to nodes. The others matter only in the apply.
+    pub(crate) fn parse(model: &ClusterModel) -> Option<Self> {
+        let optional = |value: &Value<String>| (!value.is_unknown()).then(|| value.known().cloned());
+        let rollout = |(_, name, pool): (usize, &str, &WorkerPool)| {
+            Some((
+                name.to_owned(),
+                Rollout { max_surge: number(&pool.max_surge, 1)?, max_unavailable: number(&pool.max_unavailable, 1)? },
+            ))
+        };
+        let node_generations = match &model.node_generations {
+            Value::Null => BTreeMap::new(),
+            map => map.known()?.iter().map(|(name, value)| Some((name.clone(), number(value, 0)?))).collect::<Option<_>>()?,
+        };
+        Some(Self {
+            id: MemberId { region: parse_region_id(&model.region_id).ok()?, name: model.name.known()?.clone() },
+            input: ConfigInput::new(model)?,
+            nodes: desired_nodes(model).filter(|nodes| nodes.values().any(DesiredNode::is_control_plane))?,
+            groups: desired_groups(model)?,
+            rollouts: model.pools().map(rollout).collect::<Option<_>>()?,
+            node_generations,
+            ca_generation: number(&model.ca_generation, 0)?,
+            image: optional(&model.image)?,
+            extensions: extension_names(&model.extensions)?,
+            schematic: match model.node_schematic() {
+                None => Schematic::Any,
+                Some(id) => optional(&id)?.map_or(Schematic::Official, Schematic::Custom),
+            },
+            ingress: *model.ingress.known()?,
+            drain_timeout: model.drain_timeout(),
+            disk_key: optional(&model.disk_kms_key_arn)?,
+            worker_profile: optional(&model.worker_instance_profile)?,
+            autoscaling_role: model.autoscaling_role_arn.known().cloned(),
+            snapshots: SnapshotSettings::parse(&model.etcd_snapshots),
+            tags: string_map(&model.tags_all).unwrap_or_default(),
+        })
+    }
+
+    /// Parses the plan of an apply, in which all values are known.
+    pub(crate) fn require(plan: &ClusterModel) -> Result<Self, Diagnostic> {
+        Self::parse(plan).ok_or_else(|| {
+            Diagnostic::error("The configuration of the cluster is unknown during the apply").detail("No node was changed.").bug()
+        })
+    }
+
+    pub(crate) fn cloud(&self) -> ProviderType {
+        self.id.region.cloud_region.provider_type
+    }
+
+    /// Returns whether the cloud replaces machines to upgrade Talos, and restarts them to reboot.
+    pub(crate) fn rebuilds_machines(&self) -> bool {
+        self.cloud().descriptor().capabilities.rebuilds_machines
+    }
+
+    /// Returns the cloud's name of a node's machine type.
+    pub(crate) fn machine_type<'n>(&self, node: &'n DesiredNode) -> &'n str {
+        self.cloud().descriptor().machine_type(&node.machine_type)
+    }
+
+    pub(crate) fn talos_version(&self) -> &TalosVersion {
+        &self.input.cluster.talos_version
+    }
+
+    pub(crate) fn kubernetes_version(&self) -> &KubernetesVersion {
+        &self.input.cluster.kubernetes_version
+    }
+
+    /// Returns the settings of a node that take more to change than another machine config.
+    pub(crate) fn creation_settings(&self, node: &DesiredNode) -> String {
+        let cloud_provider = if self.input.cluster.external_cloud_provider { "external" } else { "none" };
+        format!("{}:{cloud_provider}:{}:{}", self.kubernetes_version(), node.disk_size, node.disk_type)
+    }
+
+    /// Returns the issuer of service-account tokens and the previous one, if a running cluster has got `cloud_integration`.
+    pub(crate) fn issuers(&self) -> Option<(&str, &str)> {
+        let cluster = &self.input.cluster;
+        cluster.service_account_issuer.as_deref().zip(cluster.previous_service_account_issuer.as_deref())
+    }
+
+    pub(crate) fn configs<'s>(&self, secrets: &'s SecretsBundle) -> ConfigGenerator<'s> {
+        self.input.clone().with_secrets(secrets)
+    }
+
+    /// Returns the settings of a node. A surplus control-plane node has those of the others, because etcd may need it.
+    pub(crate) fn node(&self, name: &NodeName) -> Option<DesiredNode> {
+        if !name.is_control_plane() {
+            return self.nodes.get(&name.to_string()).cloned();
+        }
+        let first = self.nodes.get(&NodeName { index: 0, ..name.clone() }.to_string())?;
+        Some(DesiredNode { index: name.index, ..first.clone() })
+    }
+
+    /// Returns a hash of the settings that are fixed when a group launches a node. Nodes with a different hash are replaced.
+    pub(crate) fn revision(
+        &self,
+        configs: &ConfigGenerator<'_>,
+        node: &DesiredNode,
+        trust: Trust,
+    ) -> Result<String, Diagnostics> {
+        let config = configs.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?;
+        // Parsed again, so that patches that mean the same, such as those of an import, give the same hash.
+        let config = MachineConfig::parse(config.to_yaml(), configs.talos_version()).unwrap_or(config);
+        let parts = [
+            config.fingerprint(),
+            configs.bundle_fingerprint(),
+            configs.talos_version().to_string(),
+            self.schematic.custom().unwrap_or_default().to_owned(),
+            self.worker_profile.clone().unwrap_or_default(),
+            node.disk_size.to_string(),
+            node.disk_type.clone(),
+            self.disk_key.clone().unwrap_or_default(),
+            (trust as u8).to_string(),
+        ];
+        let digest = Sha256::digest(parts.join("\n"));
+        Ok(digest.iter().take(8).map(|byte| format!("{byte:02x}")).collect())
+    }
+}
+
+fn number<T: TryFrom<i64>>(value: &Value<i64>, default: T) -> Option<T> {
+    if value.is_null() { Some(default) } else { T::try_from(*value.known()?).ok() }
+}

@@ -1,0 +1,44 @@
+//! The endpoints of a cluster: the URLs of its Kubernetes API, and the address of its Talos API.
+
+use clouds::ClusterState;
+
+use crate::cluster::model::ClusterModel;
+
+/// Returns the URL of the Kubernetes API. The default port is 6443.
+pub(crate) fn endpoint(address: &str) -> String {
+    if address.contains(':') { format!("https://{address}") } else { format!("https://{address}:6443") }
+}
+
+/// Returns the host of an endpoint. An IPv6 address has no brackets.
+pub(crate) fn host(endpoint: &str) -> &str {
+    let address = endpoint.trim_start_matches("https://");
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+    host.trim_start_matches('[').trim_end_matches(']')
+}
+
+/// Sets the endpoints in the state from the cluster's load balancer.
+pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
+    if cluster.api_address.is_empty() {
+        return;
+    }
+    let public = endpoint(&cluster.api_address);
+    model.talos_endpoint = cluster.talos_api_address.as_deref().unwrap_or(host(&public)).into();
+    model.internal_endpoint = cluster.internal_api_address.as_deref().map(endpoint).into();
+    model.endpoint = public.into();
+    if model.public_endpoint.is_unknown() {
+        model.public_endpoint = cluster.public_api.into();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn endpoints_have_a_port_and_hosts_no_brackets() {
+        assert_eq!(endpoint("api.example.com"), "https://api.example.com:6443");
+        assert_eq!(endpoint("[2001:db8::7]:20001"), "https://[2001:db8::7]:20001");
+        assert_eq!(host("https://api.example.com:6443"), "api.example.com");
+        assert_eq!(host("https://[2001:db8::7]:20001"), "2001:db8::7");
+    }
+}

@@ -1,0 +1,269 @@
+//! Generates the machine configs of a cluster's nodes.
+
+use std::collections::BTreeMap;
+
+use clouds::{Cloud, MachineRole, UserDataTooLarge};
+use sha2::{Digest, Sha256};
+use talos::config::{ClusterInput, GenerateError, MachineConfig, NodeInput, Role, generate};
+use talos::patch::Patch;
+use talos::secrets::SecretsBundle;
+use talos::validate::{Violation, forbidden_on_workers, removed_by_kubernetes, reserved_arguments, validate};
+use talos::version::{KubernetesVersion, TalosVersion};
+use tf_provider::{Diagnostic, Diagnostics, Value, path};
+
+use super::cloud_controller::Controller;
+use super::endpoints::{endpoint, host};
+use super::nodes::{DesiredNode, is_reserved};
+use crate::cluster::model::ClusterModel;
+use crate::values::strings;
+
+/// Stands for an endpoint that is still unknown. It is as long as the longest possible one, to check the size of the user data.
+const PLACEHOLDER_HOST: &str = "inferadb-environment-region-cluster-api-0123456789abcdef.elb.provider-region-1.amazonaws.com";
+
+/// Stands for the URL of a token issuer that is still unknown.
+const PLACEHOLDER_ISSUER: &str = "https://inferadb-oidc-0123456789abcdef01234567.s3.provider-region-1.amazonaws.com";
+
+/// Stands for a zone that is still unknown.
+pub(crate) const PLACEHOLDER_ZONE: &str = "zone-1a";
+
+/// Node label with the node's name in `nodes`, such as `general-0`. Its Kubernetes name comes from the cloud.
+pub(crate) const NODE_LABEL: &str = "inferadb.com/node";
+
+/// Node label with the machine type. On the nodes of groups, the cloud controller sets it.
+const MACHINE_TYPE_LABEL: &str = "node.kubernetes.io/instance-type";
+
+/// The input that all machine configs of a cluster share, without the secrets.
+#[derive(Clone)]
+pub(crate) struct ConfigInput {
+    pub(crate) cluster: ClusterInput,
+    provider_region: String,
+    controller: Option<Controller>,
+    /// Number of patches for the whole cluster. The patches of each node start with them.
+    cluster_patches: usize,
+}
+
+/// Generates machine configs.
+pub(crate) struct ConfigGenerator<'a> {
+    input: ConfigInput,
+    secrets: &'a SecretsBundle,
+}
+
+impl ConfigInput {
+    /// Reads the input from a state or plan. Returns `None` if a value is unknown or invalid.
+    pub(crate) fn new(model: &ClusterModel) -> Option<Self> {
+        let talos_version = TalosVersion::parse(model.talos_version.as_str()?).ok()?;
+        let contract = TalosVersion::parse(model.config_contract.as_str()?).ok()?;
+        let public = model.endpoint.as_str().map_or_else(|| endpoint(PLACEHOLDER_HOST), str::to_owned);
+        let internal = model.internal_endpoint.as_str().map(str::to_owned);
+        let hosts = std::iter::once(&public).chain(&internal).map(|endpoint| host(endpoint).to_owned());
+        let cert_sans = hosts.chain(strings(&model.cert_sans)?).collect();
+        let kubernetes_version = KubernetesVersion::parse(model.kubernetes_version.as_str()?).ok()?;
+        let controller = match model.cloud_integration {
+            Value::Known(true) => Some(Controller::new(model, &kubernetes_version)?),
+            Value::Known(false) | Value::Null => None,
+            Value::Unknown(_) => return None,
+        };
+        Some(Self {
+            cluster: ClusterInput {
+                cluster_name: model.name.as_str()?.to_owned(),
+                endpoint: internal.unwrap_or(public),
+                talos_version,
+                contract,
+                kubernetes_version,
+                pod_cidrs: vec![model.pod_cidr.as_str()?.parse().ok()?],
+                service_cidrs: vec![model.service_cidr.as_str()?.parse().ok()?],
+                cert_sans,
+                schedule_on_control_planes: false,
+                service_account_issuer: model
+                    .has_integration()
+                    .then(|| model.oidc_issuer_url.as_str().unwrap_or(PLACEHOLDER_ISSUER).to_owned()),
+                previous_service_account_issuer: model.previous_issuer_url.known().cloned(),
+                external_cloud_provider: controller.is_some(),
+            },
+            controller,
+            provider_region: model.provider_region.as_str()?.to_owned(),
+            cluster_patches: model.config_patches.known().map_or(0, Vec::len),
+        })
+    }
+
+    pub(crate) fn contract(&self) -> &TalosVersion {
+        &self.cluster.contract
+    }
+
+    /// Returns the input for nodes that join before an upgrade of Kubernetes.
+    pub(crate) fn with_kubernetes(mut self, version: KubernetesVersion) -> Self {
+        self.cluster.kubernetes_version = version;
+        self
+    }
+
+    pub(crate) fn with_secrets(self, secrets: &SecretsBundle) -> ConfigGenerator<'_> {
+        ConfigGenerator { input: self, secrets }
+    }
+}
+
+impl<'a> ConfigGenerator<'a> {
+    /// Creates the generator for a state or for an applied plan, in which all values are known.
+    pub(crate) fn new(model: &ClusterModel, secrets: &'a SecretsBundle) -> Result<Self, Diagnostics> {
+        ConfigInput::new(model).map(|input| input.with_secrets(secrets)).ok_or_else(|| {
+            Diagnostic::error("Cannot generate machine configs from the state").detail("A value is missing.").bug().into()
+        })
+    }
+
+    pub(crate) fn talos_version(&self) -> &TalosVersion {
+        &self.input.cluster.talos_version
+    }
+
+    pub(crate) fn contract(&self) -> &TalosVersion {
+        self.input.contract()
+    }
+
+    /// Returns the cloud controller manager, if the cluster has `cloud_integration`.
+    pub(crate) fn controller(&self) -> Option<&Controller> {
+        self.input.controller.as_ref()
+    }
+
+    /// Returns the issuer of service-account tokens, if the cluster has `cloud_integration`.
+    pub(crate) fn issuer(&self) -> Option<&str> {
+        self.input.cluster.service_account_issuer.as_deref()
+    }
+
+    /// Returns the `bundle_fingerprint` of the cluster's machines: a hash of what cannot change after they have booted, which is
+    /// the secrets, the config contract, the CIDR blocks and the issuer of service-account tokens.
+    pub(crate) fn bundle_fingerprint(&self) -> String {
+        let input = &self.input.cluster;
+        let mut hash = Sha256::new();
+        let cidrs = input.pod_cidrs.iter().chain(&input.service_cidrs).map(ToString::to_string);
+        let parts = [self.secrets.fingerprint(), input.contract.to_string()].into_iter().chain(cidrs);
+        for part in parts.chain(input.service_account_issuer.clone()) {
+            hash.update(part.as_bytes());
+            hash.update([0]);
+        }
+        let digest = hash.finalize();
+        format!("{:016x}", digest.iter().take(8).fold(0_u64, |number, byte| number << 8 | u64::from(*byte)))
+    }
+
+    /// Returns the machine config of a node.
+    pub(crate) fn node_config(&self, node: &DesiredNode, zone: &str, machine_type: &str) -> Result<MachineConfig, Diagnostics> {
+        let own = self.controller().map(|controller| controller.patches(node.role, self.contract())).unwrap_or_default();
+        let mut patches = Vec::new();
+        for text in &own {
+            patches.push(Patch::parse(text, self.talos_version()).map_err(|error| generation_error(node, &error.to_string()))?);
+        }
+        for (index, text) in node.patches.iter().enumerate() {
+            let patch = Patch::parse(text, self.talos_version());
+            patches.push(patch.map_err(|error| self.patch_error(node, index, &error.to_string()))?);
+        }
+        let name = node.name();
+        let mut labels: BTreeMap<String, String> = default_labels(&name, &self.input.provider_region, zone, machine_type)
+            .into_iter()
+            .filter(|(key, _)| !node.in_group || ![NODE_LABEL, MACHINE_TYPE_LABEL].contains(key))
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .collect();
+        labels.extend(node.labels.clone().into_iter().filter(|(key, _)| !is_reserved(key)));
+        let role = match node.role {
+            MachineRole::ControlPlane => Role::ControlPlane,
+            MachineRole::Worker => Role::Worker,
+        };
+        let input = NodeInput {
+            labels,
+            annotations: node.annotations.clone(),
+            taints: node.taints.clone(),
+            patches: &patches,
+            ..NodeInput::new(role)
+        };
+        generate(self.secrets, &self.input.cluster, &input).map_err(|error| match error {
+            GenerateError::Patch { index, source } if index >= own.len() => {
+                self.patch_error(node, index - own.len(), &source.to_string())
+            }
+            error => generation_error(node, &error.to_string()),
+        })
+    }
+
+    /// Returns the error for a patch of a node. Finds the attribute that contains the patch.
+    fn patch_error(&self, node: &DesiredNode, index: usize, problem: &str) -> Diagnostics {
+        let path = match index.checked_sub(self.input.cluster_patches) {
+            None => path!("config_patches").element(index),
+            Some(index) => node.config_path().attribute("config_patches").element(index),
+        };
+        Diagnostic::error(format!("Cannot apply a patch to the machine config of {}", node.group()))
+            .detail(format!("`{path}`: {}.\n\nCorrect this patch. No node was changed.", problem.trim_end_matches('.')))
+            .at(path)
+            .into()
+    }
+
+    /// Checks that Talos and Kubernetes accept the config and, if the cloud is known, that the user data is not too large.
+    /// Returns the config.
+    pub(crate) fn check(&self, node: &DesiredNode, cloud: Option<&dyn Cloud>) -> Result<MachineConfig, Diagnostics> {
+        let config = self.node_config(node, PLACEHOLDER_ZONE, &node.machine_type)?;
+        let lines = |violations: Vec<Violation>| violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+        let mut violations = validate(&config, self.talos_version());
+        violations.extend(reserved_arguments(&config, self.talos_version()));
+        if !violations.is_empty() {
+            return Err(invalid("Talos", node, &lines(violations)));
+        }
+        let mut refused = removed_by_kubernetes(&config);
+        if !node.is_control_plane() {
+            refused.extend(forbidden_on_workers(&config));
+        }
+        if !refused.is_empty() {
+            return Err(invalid("Kubernetes", node, &lines(refused)));
+        }
+        if let Some(cloud) = cloud {
+            boot_config(cloud, node, config.clone())?;
+        }
+        Ok(config)
+    }
+}
+
+/// Returns the labels that all nodes have.
+pub(crate) fn default_labels<'a>(
+    name: &'a str,
+    provider_region: &'a str,
+    zone: &'a str,
+    machine_type: &'a str,
+) -> [(&'static str, &'a str); 4] {
+    [
+        (NODE_LABEL, name),
+        ("topology.kubernetes.io/region", provider_region),
+        ("topology.kubernetes.io/zone", zone),
+        (MACHINE_TYPE_LABEL, machine_type),
+    ]
+}
+
+/// The next step in errors about machine configs.
+const CORRECT_CONFIG: &str = "Correct this block, the cluster's attributes or the patches. No node was changed.";
+
+fn generation_error(node: &DesiredNode, problem: &str) -> Diagnostics {
+    Diagnostic::error(format!("Cannot generate the machine config of {}", node.group()))
+        .detail(format!("{}.\n\n{CORRECT_CONFIG}", problem.trim_end_matches('.')))
+        .at(node.config_path())
+        .into()
+}
+
+fn invalid(judge: &str, node: &DesiredNode, problems: &str) -> Diagnostics {
+    Diagnostic::error(format!("{judge} does not accept the machine config of {}", node.group()))
+        .detail(format!("{problems}\n\n{CORRECT_CONFIG}"))
+        .at(node.config_path())
+        .into()
+}
+
+fn too_large(node: &DesiredNode, error: &UserDataTooLarge) -> Diagnostics {
+    Diagnostic::error(format!("The machine config of {} is too large", node.group()))
+        .detail(format!(
+            "Its user data has {} bytes without inline manifests, but the cloud allows only {}. Use smaller patches or \
+             fewer `cert_sans`. No node was changed.",
+            error.size, error.limit
+        ))
+        .at(node.config_path())
+        .into()
+}
+
+/// Returns the config that a machine boots with. It has no inline manifests if the user data would be too large.
+pub(crate) fn boot_config(cloud: &dyn Cloud, node: &DesiredNode, config: MachineConfig) -> Result<MachineConfig, Diagnostics> {
+    if cloud.check_user_data(config.to_yaml().as_bytes()).is_ok() {
+        return Ok(config);
+    }
+    let reduced = config.without_inline_manifests();
+    cloud.check_user_data(reduced.to_yaml().as_bytes()).map_err(|error| too_large(node, &error))?;
+    Ok(reduced)
+}

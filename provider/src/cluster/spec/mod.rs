@@ -1,0 +1,11 @@
+//! What a cluster should be. Start with `cluster`, which parses the configuration once.
+
+pub(crate) mod cloud_controller;
+pub(crate) mod cluster;
+pub(crate) mod endpoints;
+pub(crate) mod extensions;
+pub(crate) mod groups;
+pub(crate) mod machine_config;
+pub(crate) mod nodes;
+pub(crate) mod planning;
+pub(crate) mod snapshots;

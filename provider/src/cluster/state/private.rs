@@ -1,0 +1,41 @@
+//! What Terraform stores in states and plans but does not show.
+
+use std::collections::BTreeSet;
+
+use planner::Approval;
+use serde::{Deserialize, Serialize};
+use talos::secrets::SecretsBundle;
+
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::observe::facts::Facts;
+use crate::ownership::ReplacementKey;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct ClusterPrivate {
+    /// `None` until the secrets are generated.
+    #[serde(flatten)]
+    pub(crate) keyring: Option<Keyring>,
+    /// For the next plan: what the last refresh or complete apply has observed.
+    pub(crate) facts: Option<Facts>,
+    /// The attributes with credentials that expire soon.
+    #[serde(default)]
+    pub(crate) expiring: BTreeSet<String>,
+}
+
+impl ClusterPrivate {
+    pub(crate) fn new(keyring: Keyring) -> Self {
+        Self { keyring: Some(keyring), ..Self::default() }
+    }
+
+    pub(crate) fn bundle(&self) -> Option<&SecretsBundle> {
+        self.keyring.as_ref().map(|keyring| &keyring.bundle)
+    }
+}
+
+/// What a plan tells its apply.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct PlannedPrivate {
+    pub(crate) replacement: ReplacementKey,
+    /// `None` if the plan has shown no steps.
+    pub(crate) approval: Option<Approval>,
+}

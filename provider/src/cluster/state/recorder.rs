@@ -1,0 +1,186 @@
+//! Collects the state during an apply, and saves a checkpoint after each change.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use clouds::{ClusterState, Machine};
+use talos::config::MachineConfig;
+use talos::version::{KubernetesVersion, TalosVersion};
+use tf_provider::{ApplyContext, Diagnostic, Resource, Value};
+use tokio::time::Instant;
+
+use super::private::ClusterPrivate;
+use crate::cluster::access::keyring::Keyring;
+use crate::cluster::model::{ClusterModel, Node, node_state};
+use crate::cluster::observe::journal::{Record, Records};
+use crate::cluster::spec::cluster::Spec;
+use crate::cluster::spec::endpoints::set_endpoints;
+use crate::cluster::spec::extensions::schematic_value;
+use crate::provider_data::ProviderData;
+
+/// What an apply needs from Terraform.
+pub(crate) trait Apply: Sync {
+    fn provider(&self) -> &ProviderData;
+    fn deadline(&self) -> Instant;
+    fn warn(&self, warning: Diagnostic);
+    fn checkpoint(&self, model: &ClusterModel, private: &ClusterPrivate);
+}
+
+impl<R: Resource<Model = ClusterModel, Private = ClusterPrivate, ProviderData = ProviderData>> Apply for ApplyContext<R> {
+    fn provider(&self) -> &ProviderData {
+        &self.provider_data
+    }
+
+    fn deadline(&self) -> Instant {
+        self.deadline.into()
+    }
+
+    fn warn(&self, warning: Diagnostic) {
+        Self::warn(self, warning);
+    }
+
+    fn checkpoint(&self, model: &ClusterModel, private: &ClusterPrivate) {
+        Self::checkpoint(self, model, private);
+    }
+}
+
+/// Returns what a state says about its machines.
+pub(crate) fn records_of(model: &ClusterModel) -> Records {
+    let record = |node: &Node| Record {
+        talos_version: node.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok()),
+        schematic: node.schematic_id.known().cloned(),
+        config: node.config.known().cloned(),
+    };
+    let nodes = model.nodes.known().into_iter().flatten().filter_map(|(_, node)| node.known());
+    nodes.filter_map(|node| Some((node.instance_id.known()?.clone(), record(node)))).collect()
+}
+
+pub(crate) struct StateRecorder<'a> {
+    context: &'a dyn Apply,
+    state: Mutex<(ClusterModel, ClusterPrivate)>,
+}
+
+impl<'a> StateRecorder<'a> {
+    pub(crate) fn new(context: &'a dyn Apply, model: ClusterModel, private: ClusterPrivate) -> Self {
+        Self { context, state: Mutex::new((model, private)) }
+    }
+
+    /// Shows a warning.
+    pub(crate) fn warn(&self, warning: Diagnostic) {
+        self.context.warn(warning);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, (ClusterModel, ClusterPrivate)> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the state and saves a checkpoint.
+    pub(crate) fn update(&self, change: impl FnOnce(&mut ClusterModel, &mut ClusterPrivate)) {
+        let mut state = self.lock();
+        let (model, private) = &mut *state;
+        change(model, private);
+        self.context.checkpoint(model, private);
+    }
+
+    /// Records the firewall and the load balancer.
+    pub(crate) fn set_cluster(&self, cluster: &ClusterState) {
+        self.update(|model, _| {
+            model.security_group_id = cluster.anchor_id.clone().into();
+            set_endpoints(model, cluster);
+        });
+    }
+
+    pub(crate) fn current(&self) -> (ClusterModel, ClusterPrivate) {
+        self.lock().clone()
+    }
+
+    pub(crate) fn records(&self) -> Records {
+        records_of(&self.lock().0)
+    }
+
+    pub(crate) fn set_keyring(&self, keyring: &Keyring) {
+        self.update(|_, private| private.keyring = Some(keyring.clone()));
+    }
+
+    pub(crate) fn set_kubernetes_version(&self, version: &KubernetesVersion) {
+        self.update(|model, _| model.kubernetes_version = version.to_string().into());
+    }
+
+    fn change_nodes(&self, change: impl FnOnce(&mut BTreeMap<String, Value<Node>>)) {
+        self.update(|model, _| {
+            let mut nodes = model.nodes.known_mut().map(std::mem::take).unwrap_or_default();
+            change(&mut nodes);
+            model.nodes = nodes.into();
+        });
+    }
+
+    /// Does nothing if the state has another machine for this node.
+    fn change_node(&self, machine: &Machine, change: impl FnOnce(&mut Node)) {
+        self.change_nodes(|nodes| {
+            if let Some(Value::Known(node)) = nodes.get_mut(&machine.name()).filter(|node| is_of(node, machine)) {
+                change(node);
+            }
+        });
+    }
+
+    /// Records that a machine is its node, and what it runs.
+    pub(crate) fn set_machine(&self, spec: &Spec, machine: &Machine, version: &TalosVersion, schematic: Option<&str>) {
+        self.change_nodes(|nodes| {
+            let before = nodes.remove(&machine.name()).filter(|node| is_of(node, machine)).and_then(Value::into_known);
+            let (config, reboots) = before.map_or((Value::Null, 0.into()), |node| (node.config, node.reboots));
+            let schematic_id = schematic_value(spec.cloud(), schematic);
+            nodes.insert(
+                machine.name(),
+                Node { schematic_id, config, reboots, ..node_state(machine, &version.to_string()) }.into(),
+            );
+        });
+    }
+
+    /// Records the ID and the addresses of a machine that has kept its disks.
+    pub(crate) fn set_restarted(&self, before: &Machine, after: &Machine) {
+        self.change_node(before, |node| {
+            let Node { instance_id, private_ip, public_ip, .. } = node_state(after, "");
+            (node.instance_id, node.private_ip, node.public_ip) = (instance_id, private_ip, public_ip);
+        });
+    }
+
+    /// Records the machine config with which a machine is healthy, or `None` while it changes.
+    pub(crate) fn set_config(&self, machine: &Machine, config: Option<&MachineConfig>) {
+        self.change_node(machine, |node| node.config = config.map(MachineConfig::fingerprint).into());
+    }
+
+    pub(crate) fn count_reboot(&self, machine: &Machine) {
+        self.change_node(machine, |node| node.reboots = (node.reboots.known().copied().unwrap_or(0) + 1).into());
+    }
+
+    pub(crate) fn remove_machine(&self, machine: &Machine) {
+        self.change_nodes(|nodes| nodes.retain(|_, node| !is_of(node, machine)));
+    }
+
+    /// Returns the recorded nodes with the values that the plan knows. Terraform requires these, also if a machine was lost after
+    /// the plan and this apply has created another. The next refresh corrects them.
+    pub(crate) fn nodes_as_planned(&self, spec: &Spec, plan: &ClusterModel) -> Value<BTreeMap<String, Value<Node>>> {
+        fn keep<T: Clone>(value: &mut Value<T>, planned: &Value<T>) {
+            if !planned.is_unknown() {
+                *value = planned.clone();
+            }
+        }
+        let mut nodes = self.lock().0.nodes.known().cloned().unwrap_or_default();
+        nodes.retain(|name, _| spec.nodes.contains_key(name));
+        for (node, planned) in nodes.iter_mut().filter_map(|(name, node)| Some((node.known_mut()?, plan.node(name)?))) {
+            keep(&mut node.zone, &planned.zone);
+            keep(&mut node.instance_id, &planned.instance_id);
+            keep(&mut node.private_ip, &planned.private_ip);
+            keep(&mut node.public_ip, &planned.public_ip);
+            keep(&mut node.talos_version, &planned.talos_version);
+            keep(&mut node.schematic_id, &planned.schematic_id);
+            keep(&mut node.config, &planned.config);
+            keep(&mut node.reboots, &planned.reboots);
+        }
+        nodes.into()
+    }
+}
+
+fn is_of(node: &Value<Node>, machine: &Machine) -> bool {
+    node.known().is_some_and(|node| node.instance_id.as_str() == Some(&machine.id))
+}
