@@ -85,7 +85,7 @@ async fn moves_the_ingress_in_one_apply(kind: Kind) {
 #[acceptance(slow)]
 async fn moves_the_ingress_one_cluster_at_a_time(kind: Kind) {
     let (world, mut workspace) = start(kind, &["blue"]).await;
-    // The cluster that leaves may wait for the other in vain.
+    // The cluster that leaves may wait for the other without effect.
     workspace.allow(workspace.limit() * 3);
     // In both directions, because Terraform chooses the order.
     for live in ["green", "blue"] {
