@@ -34,9 +34,12 @@ pub(super) fn wait_for_quorum(view: &View<'_>) -> Rule {
     let responding: Vec<&Machine> = view.all().filter(is_usable).filter(|machine| machine.responds()).collect();
     let expected: Vec<&Machine> = view.staying().filter(is_usable).filter(|machine| !machine.responds()).collect();
     let half = view.observed.voters() / 2;
-    // A machine that responds may not be a member, least of all one that goes.
+    // A machine that responds may not be a member, least of all one that goes or was never verified.
     if responding.len() + expected.len() > half {
         view.contact(&expected)?;
+        if view.staying().filter(is_usable).filter(|machine| machine.is_verified).count() <= half {
+            view.together(Action::Start, view.all().filter(is_usable).filter(|machine| machine.power == Power::Stopped))?;
+        }
         view.together(Action::Verify, view.staying().filter(is_usable).filter(|machine| !machine.is_healthy_voter()))?;
         view.together(Action::Verify, responding.into_iter().filter(|machine| !machine.is_healthy_voter()))?;
     }
@@ -69,6 +72,13 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
     let is_due = |machine: &&Machine| can_configure(view, machine) && !(machine.serves() && short.contains(&&machine.node.pool));
     let (outdated, current): (Vec<_>, Vec<_>) = unfinished.into_iter().partition(is_due);
     view.together(Action::Verify, current)?;
+    // Until a worker of its pool is healthy with that config, one goes ahead alone.
+    let is_proof = |machine: &&Machine| machine.is_verified && machine.serves() && machine.config == ConfigChange::None;
+    let is_untried = |first: &&Machine| {
+        !first.is_control_plane() && !view.staying().filter(is_proof).any(|it| it.node.pool == first.node.pool)
+    };
+    let first = outdated.iter().copied().min_by_key(|machine| (&machine.node.pool, machine.serves(), machine.is_target));
+    configure_machines(view, first.filter(is_untried).into_iter())?;
     configure_machines(view, outdated.into_iter())
 }
 
