@@ -106,9 +106,9 @@ fn describe_service(service: &Service) -> String {
     format!("service `{}` is in state `{}`: {}", service.id, service.state, message(service))
 }
 
-/// Returns the last message of a service in one line.
+/// Returns the last message of a service in one line. Omits the log lines that Talos appends, which differ after every exit.
 fn message(service: &Service) -> String {
-    service.message.split_whitespace().collect::<Vec<_>>().join(" ")
+    service.message.split(" (last log ").next().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 async fn waiting_pods(node: &Client) -> Result<Vec<String>, Error> {
