@@ -145,19 +145,19 @@ impl Comparison<'_> {
         specified: Option<&MachineConfig>,
     ) -> (ConfigChange, bool) {
         let Some(specified) = specified else { return (ConfigChange::None, true) };
-        let Some(running) = running else { return (ConfigChange::Unknown, true) };
+        let upgraded = version.max(self.spec.talos_version());
+        let can_parse = |config: &MachineConfig| version == upgraded || MachineConfig::parse(config.to_yaml(), version).is_ok();
+        let Some(running) = running else { return (ConfigChange::Unknown, can_parse(specified)) };
         let running = &self.keyring.with_trust(running.clone(), Trust::New);
         let next =
             if self.phase == Phase::Running { at_running_versions(self.spec, running, specified) } else { specified.clone() };
         let next = &self.keyring.with_trust(next, Trust::New);
-        let upgraded = version.max(self.spec.talos_version());
         if running.is_equivalent(next, upgraded) {
             let has_staged_config = facts.talos.as_ref().is_some_and(|talos| talos.has_staged_config);
             return (if has_staged_config { ConfigChange::InPlace } else { ConfigChange::None }, true);
         }
         let reboots = requires_reboot(running, next, upgraded);
-        let is_accepted = version == upgraded
-            || (reboots == requires_reboot(running, next, version) && MachineConfig::parse(next.to_yaml(), version).is_ok());
+        let is_accepted = reboots == requires_reboot(running, next, version) && can_parse(next);
         (if reboots { ConfigChange::Reboot } else { ConfigChange::InPlace }, is_accepted)
     }
 
