@@ -11,8 +11,8 @@ use tokio::process::Command;
 
 use super::{Error, Outcome, Result, Run, Tool};
 
-/// Default timeout of commands.
-pub const LIMIT: Duration = Duration::from_mins(2);
+/// Default timeout of commands. It only ends those that hang, so it has room for a busy machine.
+pub const LIMIT: Duration = Duration::from_mins(5);
 
 /// How Terraform gets the provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

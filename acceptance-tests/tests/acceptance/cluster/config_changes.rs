@@ -81,14 +81,14 @@ async fn an_unknown_api_server_flag_breaks_only_the_first_node(kind: Kind) {
 }
 
 /// The policy is a file. The resource that describes the pod does not change.
-#[acceptance]
+#[acceptance(slow)]
 async fn an_invalid_audit_policy_breaks_only_the_first_node(kind: Kind) {
     let policy = json!({ "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{ "level": "Everything" }] });
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAuditPolicyConfig", "configuration": policy });
     stops_at_the_first_node(kind, &patch, "kube-apiserver", "rules[0].level: Unsupported value").await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({
         "apiVersion": "v1alpha1", "kind": "KubeSchedulerConfig", "extraArgs": { "feature-gates": "NoSuchGate=true" }
@@ -154,7 +154,7 @@ async fn interrupt_and_revert(kind: Kind, world: &World, patch: &Json) -> (Works
     (workspace, first)
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn reverts_a_config_that_an_interrupted_apply_has_applied(kind: Kind) {
     let world = World::start().await;
     let (workspace, first) = interrupt_and_revert(kind, &world, &sysctl()).await;
@@ -187,7 +187,7 @@ async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) {
     let world = World::start().await;
     let workspace = create_cluster(kind, &world).await;

@@ -59,7 +59,7 @@ async fn an_api_server_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(kind, flag("KubeAPIServerConfig", "no-such-flag"), &["kube-apiserver", UNKNOWN_FLAG]).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_scheduler_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(kind, flag("KubeSchedulerConfig", "no-such-flag"), &["kube-scheduler", UNKNOWN_FLAG]).await;
 }
@@ -82,7 +82,7 @@ async fn an_etcd_that_crashes_after_an_update_is_repaired(kind: Kind) {
     recovers_without_the_patch(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_stuck_kubelet_is_restarted_if_an_earlier_apply_has_corrected_the_config(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, flag("KubeAPIServerConfig", "no-such-flag")).await;

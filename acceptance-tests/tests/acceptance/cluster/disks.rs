@@ -63,7 +63,7 @@ async fn disks_grow_in_place_and_never_shrink(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_larger_disk_and_a_patch_take_one_reboot(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.region());

@@ -88,7 +88,7 @@ fn one_snapshot_came_first(calls: &[Call]) {
     assert!(stored < changed, "{:?} came before the snapshot", applied[changed]);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn takes_a_snapshot_before_each_change(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
@@ -209,7 +209,7 @@ async fn restores_a_destroyed_cluster(kind: Kind) {
     delete_bucket(&world).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;
@@ -282,7 +282,7 @@ async fn put_damaged_copy(world: &World, secrets_key: &str, name: &str, storage_
     key
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn refuses_snapshots_that_cannot_be_read(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;

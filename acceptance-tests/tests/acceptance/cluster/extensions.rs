@@ -148,7 +148,7 @@ async fn creates_and_imports(kind: Kind, encrypts_disks: bool) {
     finish(&world, &second).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn creates_and_imports_if_disks_are_not_encrypted(kind: Kind) {
     creates_and_imports(kind, false).await;
 }
@@ -159,7 +159,7 @@ async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
 }
 
 /// The last block of the image is beyond 10 GiB.
-#[acceptance]
+#[acceptance(slow)]
 async fn uploads_an_image_of_the_real_size(kind: Kind) {
     let world = World::start_with(SandboxConfig::default()).await;
     let mut workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/iscsi-tools"]));
@@ -252,7 +252,7 @@ async fn uploads_one_image_for_all_nodes(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_and_deletes_disabled_images(kind: Kind) {
     let world = World::start().await;
     let with = |workers: u32| small(&world, workers, &["siderolabs/gvisor"]);

@@ -97,7 +97,7 @@ async fn applies_patches_in_place(kind: Kind) {
     applies_a_patch_in_place(kind, Cloud::Aws).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn applies_patches_in_place_on_docker(kind: Kind) {
     applies_a_patch_in_place(kind, Cloud::Docker).await;
 }
@@ -138,7 +138,7 @@ async fn restarts_one_container_at_a_time_on_docker(kind: Kind) {
     reboots_for_a_patch(kind, Cloud::Docker).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = large_manifest(60_000));
@@ -163,7 +163,7 @@ async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn creates_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
         let world = World::start().await;
@@ -181,7 +181,7 @@ async fn creates_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     }
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn creates_nodes_in_the_configured_zones(kind: Kind) {
     let world = World::start().await;
     let pool =

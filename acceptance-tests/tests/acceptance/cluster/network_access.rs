@@ -74,7 +74,7 @@ async fn nodes_can_always_reach_the_kubernetes_api(kind: Kind) {
 }
 
 /// Instances get their public address last.
-#[acceptance]
+#[acceptance(slow)]
 async fn a_resumed_creation_allows_instances_that_were_just_created(kind: Kind) {
     let mut config = SandboxConfig::default();
     config.aws.timing.instance_pending = Duration::from_secs(4);

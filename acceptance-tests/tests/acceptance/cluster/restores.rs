@@ -46,7 +46,7 @@ async fn restores_only_with_the_same_or_the_next_kubernetes_version(kind: Kind) 
     plan("1.34.1").await.has_changes().warns(&["Terraform keeps 1.35.4", "If it replaces the cluster, the new one runs 1.34.1"]);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn an_abandoned_restore_leaves_the_snapshots_alone(kind: Kind) {
     let world = World::start().await;
     let (workspace, key) = upgraded(&world, kind).await;

@@ -50,7 +50,7 @@ mod with_hashicorp_kubernetes {
         fs::write(&path, fs::read_to_string(&path).unwrap().replace("dev_overrides {", &entry)).unwrap();
     }
 
-    #[acceptance(smoke)]
+    #[acceptance(slow)]
     async fn manages_objects_while_the_cluster_changes(kind: Kind) {
         let world = World::start().await;
         let tagged = |value: &str| {

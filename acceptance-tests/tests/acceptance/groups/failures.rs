@@ -69,7 +69,7 @@ async fn resumes_a_group_after_kills(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
     let world = World::start().await;
     let without = |sid: &str| {

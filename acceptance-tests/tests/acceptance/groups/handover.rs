@@ -45,7 +45,7 @@ async fn a_renamed_pool_keeps_its_size(kind: Kind) {
     keeps_two_workers(&world, &autoscaled(&world, kind).await, "x", TWO_ZONES).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_pool_keeps_its_size_in_other_zones(kind: Kind) {
     let world = World::start().await;
     keeps_two_workers(&world, &autoscaled(&world, kind).await, "w", r#"zones = ["us-east-1b", "us-east-1c"]"#).await;

@@ -1,7 +1,6 @@
 //! Pools that are created, changed, imported and removed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::Kind;
@@ -138,7 +137,7 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
 }
 
 /// The sandbox reports a kubelet that is newer than an API server as a violation.
-#[acceptance]
+#[acceptance(slow)]
 async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
     let world = World::start().await;
     let versions = |talos: &str, kubernetes: &str| {
@@ -149,8 +148,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
         configuration.with_cluster(|it| (it.talos_version, it.kubernetes_version) = (talos.to_owned(), kubernetes.to_owned()))
     };
     let old = versions("v1.13.9", "1.35.4");
-    let mut workspace = world.workspace(kind, &old);
-    workspace.allow(Duration::from_mins(5));
+    let workspace = world.workspace(kind, &old);
     apply(&workspace, &old).await;
 
     // Once before the API server is upgraded, and once while the pool's nodes are replaced.
@@ -248,7 +246,7 @@ async fn converts_imports_and_removes_pools(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_private_cluster_gets_the_integration_for_its_spot_pool(kind: Kind) {
     let world = World::start().await;
     let with = |integration: &str, zones: &str| {

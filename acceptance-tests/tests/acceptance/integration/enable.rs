@@ -76,7 +76,7 @@ async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
 }
 
 /// Since Talos v1.14, the issuers have a document of their own.
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_after_kills_and_cannot_be_reverted_once_the_issuer_has_changed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, "v1.14.1", false));

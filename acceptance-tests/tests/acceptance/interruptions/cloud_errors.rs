@@ -43,7 +43,7 @@ async fn resumes_after_a_quota_error(kind: Kind) {
     resumes_with_a_higher_quota(kind, "").await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_after_a_quota_error_with_create_before_destroy(kind: Kind) {
     resumes_with_a_higher_quota(kind, "lifecycle {\n    create_before_destroy = true\n  }").await;
 }

@@ -36,7 +36,7 @@ async fn reverts_after_a_node_left_etcd(kind: Kind, interrupt: impl AsyncFnOnce(
     is_complete(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind) {
     let kill =
         async |world: &World, workspace: &Workspace| world.kill_provider_at(workspace, Matcher::talos("EtcdLeaveCluster")).await;
@@ -75,7 +75,7 @@ async fn change_with_dead_workers(kind: Kind, change: [&str; 3]) -> (World, Work
     (world, workspace, dead)
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn moves_dead_workers_to_another_zone(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["b", "small", "one"]).await;
     assert!(world.inventory().await.machines().is_disjoint(&dead));

@@ -40,7 +40,7 @@ async fn replaces_only_the_named_node(kind: Kind) {
     }
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_killed_replacement_is_not_repeated(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &with_generations(&world, "general-0 = 1"));

@@ -82,8 +82,7 @@ impl Replay {
     async fn start(kind: Kind, control_plane: u8, workers: u8) -> Self {
         let base = Config { talos: 13, kubernetes: 35, ..Config::new(control_plane, workers) };
         let world = World::start().await;
-        let mut workspace = world.workspace(kind, &world.region());
-        workspace.allow(Duration::from_mins(5));
+        let workspace = world.workspace(kind, &world.region());
         Self { world, workspace, model: planner_model::World::default(), base, names: BTreeMap::new(), dead: None }
     }
 

@@ -35,7 +35,7 @@ async fn recreates_a_terminated_worker(kind: Kind) {
     assert_repaired(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn recreates_a_terminated_worker_with_a_changed_config(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
@@ -68,7 +68,7 @@ async fn recreates_a_terminated_control_plane_node(kind: Kind) {
 }
 
 /// Without the lost node, etcd would have no quorum while another one reboots.
-#[acceptance]
+#[acceptance(slow)]
 async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Kind) {
     let world = World::start().await;
     let (workspace, _) = create_cluster(kind, &world).await;

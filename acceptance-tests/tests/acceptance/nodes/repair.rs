@@ -90,7 +90,7 @@ async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
 }
 
 /// Talos cannot delete the etcd data of a container.
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
     let world = World::start_on(Cloud::Docker).await;
     let nodes = world.nodes().expect("only simulated nodes can strand a learner");
@@ -134,7 +134,7 @@ async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -158,7 +158,7 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1));

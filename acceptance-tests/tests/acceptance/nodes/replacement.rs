@@ -73,7 +73,7 @@ async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32)
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_three_control_plane_nodes_and_the_workers(kind: Kind) {
     replaces_nodes_for_another_machine_type(kind, 3).await;
 }
@@ -92,7 +92,7 @@ fn surging_pool(world: &World, machine_type: &str) -> Configuration {
     })
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_quota_in_the_middle_of_a_surge_stops_the_replacement(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &surging_pool(&world, "small"));
@@ -163,7 +163,7 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: Kind) {
     let world = World::start().await;
     let pool = |extra: &str| {

@@ -51,12 +51,12 @@ async fn resizes_the_control_plane_on_aws(kind: Kind) {
     resizes_the_control_plane(kind, Cloud::Aws).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn resizes_the_control_plane_on_docker(kind: Kind) {
     resizes_the_control_plane(kind, Cloud::Docker).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn new_control_plane_nodes_join_after_an_outage_of_the_registries(kind: Kind) {
     const API_SERVER: &str = "registry.k8s.io/kube-apiserver";
     let world = World::start().await;

@@ -57,7 +57,7 @@ async fn old_workers_stay_until_new_ones_are_ready(kind: Kind) {
 }
 
 /// Load balancers refuse stopped instances.
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_stopped_workers_while_it_enables_ingress(kind: Kind) {
     let world = World::start().await;
     let configuration = configuration(&world);

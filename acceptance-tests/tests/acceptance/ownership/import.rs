@@ -177,7 +177,7 @@ fn in_documents(everything: &str) -> String {
     format!("{before}{cilium}{}", after.replace(r#"{ machine = { nodeLabels = { patched = "yes" } } }"#, label))
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
         let world = World::start().await;
@@ -212,7 +212,7 @@ print(next(image["ImageId"] for image in images if image["OwnerId"] != "54003650
     String::from_utf8(assertions::python(SCRIPT, world.aws().env()).await).unwrap().trim().to_owned()
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn imports_custom_images_and_large_manifests(kind: Kind) {
     let world = World::start().await;
     let image = other_image(&world).await;

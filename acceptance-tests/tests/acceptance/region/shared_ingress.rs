@@ -101,7 +101,7 @@ async fn moves_the_ingress_one_cluster_at_a_time(kind: Kind) {
     }
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn each_cluster_manages_only_its_own_targets(kind: Kind) {
     let (world, workspace) = start(kind, &["blue", "green"]).await;
     workspace.plan().await.unwrap().is_empty_plan();

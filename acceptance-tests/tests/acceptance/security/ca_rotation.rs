@@ -61,18 +61,24 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
         (it.control_plane, it.workers) = (control_plane, 1);
         it.extra = "credentials_in_state = true".to_owned();
     });
-    let mut workspace = world.workspace(kind, &before);
-    workspace.allow(workspace.limit() * 2);
+    let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     let (old, old_machines) = (cluster(&workspace).await, world.inventory().await.machines());
 
-    workspace.write("main.tf", &before.with_cluster(|it| it.extra += "\nca_generation = 1").hcl()).unwrap();
+    let set_generation = |generation: u32| {
+        let configuration = before.clone().with_cluster(|it| it.extra = format!("{}\nca_generation = {generation}", it.extra));
+        workspace.write("main.tf", &configuration.hcl()).unwrap();
+    };
+    set_generation(1);
     let plan = workspace.plan().await.unwrap().has_changes().warns(&["control-plane-0", "general-0"]);
     assert_eq!(plan.planned()["inferadb_cluster.demo"], "update");
     for request in kills {
         world.kill_provider_at(&workspace, request.clone()).await;
     }
     workspace.apply().await.unwrap().succeeds();
+    set_generation(0);
+    workspace.plan().await.unwrap().fails().says(&["`ca_generation` cannot decrease"]);
+    set_generation(1);
     workspace.plan().await.unwrap().is_empty_plan();
 
     let (new, machines) = (cluster(&workspace).await, world.inventory().await.machines());
@@ -94,14 +100,14 @@ async fn rotates_the_cas(kind: Kind) {
     rotates(kind, Cloud::Aws, 1, &[]).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_a_killed_rotation(kind: Kind) {
     let (config, run) = (Matcher::talos("ApplyConfiguration"), Matcher::cloud("ec2", "RunInstances"));
     // While the new CAs are added, the control plane is replaced, the worker is replaced, and the old CAs are removed.
     rotates(kind, Cloud::Aws, 1, &[config.clone(), run.clone(), run, config]).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn rotates_the_cas_of_containers(kind: Kind) {
     rotates(kind, Cloud::Docker, 3, &[]).await;
 }

@@ -120,7 +120,7 @@ async fn upgrades_two_minor_versions_on_aws(kind: Kind) {
     upgrades_two_minor_versions(kind, Cloud::Aws).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn upgrades_two_minor_versions_on_docker(kind: Kind) {
     upgrades_two_minor_versions(kind, Cloud::Docker).await;
 }
@@ -207,7 +207,7 @@ async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn stops_at_the_first_api_server_that_does_not_start(kind: Kind) {
     let world = World::start().await;
     let configuration = at(&world.cluster(), "1.35.4");

@@ -89,7 +89,7 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
 }
 
 /// The old and the new container of a node have the same volumes.
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn starts_no_replacement_of_a_container_that_does_not_stop(kind: Kind) {
     let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let workspace = world.workspace(kind, &before.with_cluster(|it| it.workers = 1));
@@ -114,7 +114,7 @@ async fn starts_no_replacement_of_a_container_that_does_not_stop(kind: Kind) {
 }
 
 /// Talos v1.13 supports Kubernetes 1.31 to 1.36, and v1.14 supports 1.32 to 1.37. The sandbox notices any other combination.
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
     for (old, new) in [("1.31.9", "1.32.9"), ("1.36.1", "1.37.0")] {
         let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;

@@ -155,7 +155,7 @@ async fn stops_if_an_installer_refuses(kind: Kind, from: &str, to: &str, reason:
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
     stops_if_an_installer_refuses(kind, "v1.12.0", "v1.13.9", &["runs Talos v1.12.0", "instead of v1.13.9", "system log"]).await;
 }
@@ -187,7 +187,7 @@ async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
