@@ -105,9 +105,9 @@ async fn warns_about_tags_that_do_not_fit_on_a_health_check(kind: Kind) {
             );
         })
     };
-    let workspace = world.workspace(kind, &region(36));
+    let workspace = world.workspace(kind, &region(34));
     workspace.plan().await.unwrap().fails().says(&["at most 33"]);
-    workspace.write("main.tf", &region(35).hcl()).unwrap();
+    workspace.write("main.tf", &region(33).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes().warns(&["gets only some of the tags"]).warns(&["ROUTE53_HEALTHCHECKS"]);
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
