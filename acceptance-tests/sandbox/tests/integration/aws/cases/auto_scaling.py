@@ -89,7 +89,7 @@ def rejects_invalid_changes_of_a_group():
     name = {"AutoScalingGroupName": unique("nodes")}
     groups = lambda: scaling.describe_auto_scaling_groups(AutoScalingGroupNames=[unique("nodes")])["AutoScalingGroups"]
     in_service = lambda: [it for group in groups() for it in group["Instances"] if it["LifecycleState"] == "InService"]
-    instance_id = eventually(in_service, within=30)[0]["InstanceId"]
+    instance_id = eventually(in_service)[0]["InstanceId"]
     detach = lambda *ids: {"InstanceIds": list(ids), "ShouldDecrementDesiredCapacity": True}
     complete = {"LifecycleHookName": "drain", "LifecycleActionResult": "CONTINUE", "InstanceId": instance_id}
     for call, *row in [

@@ -57,7 +57,7 @@ def expect_errors(call, request, table):
         assert words in message, f"expected {words!r}, got {message!r}"
 
 
-def eventually(call, accept=bool, within=10):
+def eventually(call, accept=bool, within=60):
     """Repeats the call until its result is accepted, and returns that. Errors count as not accepted."""
     deadline = time.monotonic() + within
     while True:

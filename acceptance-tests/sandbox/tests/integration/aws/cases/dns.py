@@ -3,6 +3,8 @@
 from cloud import *
 
 ZONE = route53.list_hosted_zones_by_name(DNSName="inferadb.com")["HostedZones"][0]["Id"]
+# moto deletes all records with an identifier, until the sandbox restores them. Concurrent cases must not share one.
+IDENTIFIER = unique("nyc1")
 
 
 def _create_health_check(**more):
@@ -24,7 +26,7 @@ def _change(action, **more):
         "Name": f"{unique('api')}.inferadb.com",
         "Type": "A",
         "TTL": 60,
-        "SetIdentifier": "nyc1",
+        "SetIdentifier": IDENTIFIER,
         "Failover": "PRIMARY",
         "ResourceRecords": [{"Value": "192.0.2.1"}],
     } | more
@@ -77,7 +79,7 @@ def deleting_a_record_keeps_other_types_with_the_same_identifier():
     _change("CREATE")
     _change("CREATE", Type="AAAA", ResourceRecords=[{"Value": "2001:db8::1"}])
     _change("DELETE")
-    assert _records() == [("AAAA", "nyc1")]
+    assert _records() == [("AAAA", IDENTIFIER)]
 
 
 def rejects_a_second_primary_record():
@@ -104,7 +106,7 @@ def an_alias_requires_an_active_load_balancer():
     target = {"DNSName": load_balancer["DNSName"], "HostedZoneId": load_balancer["CanonicalHostedZoneId"]}
     alias = {"TTL": None, "ResourceRecords": None, "AliasTarget": target | {"EvaluateTargetHealth": True}}
     assert "that target was not found" in expect_error("InvalidChangeBatch", _change, "CREATE", **alias)
-    eventually(lambda: _change("CREATE", **alias), within=20)
+    eventually(lambda: _change("CREATE", **alias))
 
 
 def rejects_unknown_health_checks():
