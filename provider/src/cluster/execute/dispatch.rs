@@ -1,6 +1,7 @@
 //! Runs one step of the planner, with as many nodes at a time as it allows.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
@@ -8,6 +9,7 @@ use futures_util::stream::FuturesUnordered;
 use planner::{Action, NodeName, Plan, Step, Target, Task, Trust};
 use talos::lifecycle::Operation;
 use tf_provider::Diagnostics;
+use tokio::time::sleep;
 
 use super::progress::Position;
 use super::run::{Context, ObservedNode};
@@ -29,6 +31,8 @@ use super::steps::verify::{contact_nodes, rejoin_etcd, verify_nodes};
 use crate::cluster::access::machines::kubernetes_node;
 use crate::cluster::observe::survey::is_down;
 use crate::cluster::spec::planning::talos_component;
+
+const RECHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Returns how many steps of the progress lines are complete.
 pub(crate) async fn run_step(cx: &Context<'_>, plan: &Plan, step: &Step, position: Position<'_>) -> Result<usize, Diagnostics> {
@@ -135,7 +139,13 @@ async fn roll(
         let next = nodes.get(begun).filter(|_| !errors.has_errors() && !is_surprised && changing.len() < at_once);
         let check = async {
             let (node, _) = next?;
-            Some(is_as_observed(cx, action, *node, &changing).await.map(|may_begin| may_begin.then_some(*node)))
+            loop {
+                match is_as_observed(cx, action, *node, &changing).await {
+                    // A node can be not ready for a moment after its reboot. The planner has to wait for the others anyway.
+                    Ok(false) if !changing.is_empty() => sleep(RECHECK_INTERVAL).await,
+                    result => return Some(result.map(|may_begin| may_begin.then_some(*node))),
+                }
+            }
         };
         tokio::select! {
             Some((index, result)) = running.next() => {
