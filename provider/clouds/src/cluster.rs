@@ -38,12 +38,6 @@ pub trait ClusterApi: Send + Sync {
     /// groups and of other clusters. Never cached.
     async fn targets(&self, target_group_ids: &[String]) -> Result<BTreeMap<String, TargetHealth>>;
 
-    /// Returns the IDs of the machines that the load balancer finds healthy. Empty on clouds without health checks.
-    async fn healthy_targets(&self, target_group_id: &str) -> Result<Vec<String>> {
-        let _ = target_group_id;
-        Ok(Vec::new())
-    }
-
     /// Allows these public addresses of nodes or NAT gateways, and no others, to reach the Kubernetes API through the load
     /// balancer.
     ///

@@ -28,7 +28,7 @@ pub use identity::{Identity, IdentityError};
 pub use images::ImageUser;
 pub use machine::{ApplyMode, Service, Timestamp};
 pub use node::Client;
-pub use resource::{EtcdSpec, KubernetesStatus, MachineStatus, Stage, UnmetCondition};
+pub use resource::{EtcdSpec, MachineStatus, Stage, UnmetCondition};
 pub use snapshots::{EtcdSnapshot, SnapshotUpload};
 pub(crate) use static_pods::{API_SERVER, Containers};
 pub use upgrade::InstallerResult;

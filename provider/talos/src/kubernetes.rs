@@ -12,7 +12,6 @@ mod root_ca;
 mod taints;
 mod volumes;
 
-pub(crate) use client::DRAINED_ANNOTATION;
 pub(crate) use client::UNINITIALIZED_TAINT;
 pub use client::{KubernetesClient, Node};
 pub use error::Error;

@@ -176,10 +176,6 @@ impl ClusterApi for Aws {
         load_balancer::set_targets(self, target_group_ids, machine_ids).await
     }
 
-    async fn healthy_targets(&self, target_group_id: &str) -> Result<Vec<String>> {
-        load_balancer::healthy(self, target_group_id).await
-    }
-
     async fn allow_nodes(&self, cluster: &ClusterState, addresses: &[std::net::Ipv4Addr]) -> Result<()> {
         cluster::allow_nodes(self, cluster, addresses).await
     }

@@ -1,6 +1,5 @@
 //! COSI resources of a node, which show the state of its controllers.
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use prost::Message as _;
@@ -12,7 +11,6 @@ use serde::{Deserialize, de::DeserializeOwned};
 use zeroize::Zeroizing;
 
 use super::{Client, Error, ErrorKind, Timestamp};
-use crate::kubernetes::DRAINED_ANNOTATION;
 
 const CALL: &str = "cosi.resource.State/Get";
 
@@ -101,27 +99,6 @@ pub struct EtcdSpec {
     pub name: String,
     /// The addresses in its member's peer URLs.
     pub advertised_addresses: Vec<IpAddr>,
-}
-
-/// What Talos knows of a node's object in Kubernetes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-pub struct KubernetesStatus {
-    /// The labels.
-    #[serde(default)]
-    pub labels: BTreeMap<String, String>,
-    #[serde(default)]
-    unschedulable: bool,
-    #[serde(default)]
-    annotations: BTreeMap<String, String>,
-}
-
-impl KubernetesStatus {
-    /// Returns whether the node is cordoned because of a drain. It may still run pods.
-    ///
-    /// Also true if someone has uncordoned it with `kubectl` and cordoned it again: Talos does not know who has cordoned a node.
-    pub fn is_cordoned_by_drain(&self) -> bool {
-        self.unschedulable && self.annotations.contains_key(DRAINED_ANNOTATION)
-    }
 }
 
 #[derive(Deserialize)]
@@ -213,13 +190,6 @@ impl Client {
             Err(Error { kind: ErrorKind::NotFound(_), .. }) => Ok(false),
             Err(error) => Err(error),
         }
-    }
-
-    /// Returns the status of the node in Kubernetes. The default if it has not registered yet.
-    pub async fn kubernetes_status(&self) -> Result<KubernetesStatus, Error> {
-        // Talos has only the status of its own node.
-        let statuses: Vec<KubernetesStatus> = self.specs("k8s", "NodeStatuses.kubernetes.talos.dev").await?;
-        Ok(statuses.into_iter().next().unwrap_or_default())
     }
 
     /// Returns the specs of all resources of a type.

@@ -22,7 +22,7 @@ use crate::client::Identity;
 const FIELD_MANAGER: &str = "inferadb";
 
 /// Marks nodes that a drain has cordoned.
-pub(crate) const DRAINED_ANNOTATION: &str = "inferadb.com/drained";
+const DRAINED_ANNOTATION: &str = "inferadb.com/drained";
 
 /// Key of the taint that keeps pods from a node until a cloud controller manager has initialized it.
 pub(crate) const UNINITIALIZED_TAINT: &str = "node.cloudprovider.kubernetes.io/uninitialized";

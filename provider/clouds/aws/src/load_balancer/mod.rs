@@ -20,7 +20,7 @@ pub(crate) use self::target_groups::{
     Port, delete_target_group, ensure_target_group, sends_proxy_protocol, target_group_by_name, target_group_name,
     target_groups_by_name,
 };
-pub(crate) use self::targets::{healthy, registered, set_own_targets, set_targets};
+pub(crate) use self::targets::{registered, set_own_targets, set_targets};
 use super::call::{Api, CONSISTENCY_TIMEOUT, Poll};
 use super::client::Aws;
 use super::inventory::FRESH;

@@ -123,12 +123,6 @@ async fn without_groups<'t>(
     Ok(targets.iter().filter(|target| target_id(target).is_none_or(|id| !launched.contains(id))).collect())
 }
 
-/// Returns the IDs of the healthy machines in a target group.
-pub(crate) async fn healthy(aws: &Aws, group: &str) -> Result<Vec<String>> {
-    let targets = registered_in(aws, group).await?.into_iter();
-    Ok(targets.filter(|(_, health)| *health == TargetHealth::Healthy).map(|(id, _)| id).collect())
-}
-
 fn is_draining(target: &TargetHealthDescription) -> bool {
     target.target_health().and_then(|health| health.state()) == Some(&TargetHealthStateEnum::Draining)
 }

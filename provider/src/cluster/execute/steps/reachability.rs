@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clouds::{Machine, MachineRole, Topology};
+use clouds::{Machine, MachineRole, TargetHealth, Topology};
 use talos::client::ErrorKind;
 use talos::lifecycle::Operation;
 use tf_provider::{Diagnostic, Diagnostics};
@@ -28,14 +28,16 @@ pub(crate) async fn watch(run: &Run<'_>, operation: &Operation<'_>, machines: &[
     let mut healthy_since: Option<Instant> = None;
     loop {
         sleep(INTERVAL).await;
-        let healthy = match run.cloud().healthy_targets(talos_api).await {
-            Ok(healthy) => healthy,
+        let targets = match run.cloud().targets(std::slice::from_ref(talos_api)).await {
+            Ok(targets) => targets,
             Err(error) => {
                 tracing::info!(%error, "cannot read the health of the control-plane nodes");
                 continue;
             }
         };
-        let is_healthy = |machine: &&Machine| machine.role == MachineRole::ControlPlane && healthy.contains(&machine.id);
+        let is_healthy = |machine: &&Machine| {
+            machine.role == MachineRole::ControlPlane && targets.get(&machine.id) == Some(&TargetHealth::Healthy)
+        };
         let Some((machine, address)) =
             machines.iter().copied().find(is_healthy).and_then(|machine| Some((machine, talos_address(machine)?)))
         else {

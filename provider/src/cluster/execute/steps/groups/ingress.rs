@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use clouds::Groups;
+use clouds::{Groups, TargetHealth};
 use tf_provider::{Diagnostic, Diagnostics};
 use tokio::time::Instant;
 
@@ -70,14 +70,10 @@ impl PoolGroups<'_> {
     /// Returns the IDs of the machines of a pool that are healthy in all its target groups.
     async fn healthy_targets(&self, pool: &str, groups: &Groups) -> Result<BTreeSet<String>, Diagnostics> {
         let Some(spec) = self.specs.first().filter(|spec| !spec.target_group_ids.is_empty()) else { return Ok(BTreeSet::new()) };
-        let mut ids: BTreeSet<String> =
-            groups.of_pool(pool).flat_map(|group| &group.machines).map(|machine| machine.id.clone()).collect();
-        for target_group in &spec.target_group_ids {
-            let healthy = self.run.cloud().healthy_targets(target_group).await;
-            let healthy = healthy
-                .map_err(|error| diagnostics::apply_error("Cannot read the targets of the ingress load balancer", &error))?;
-            ids.retain(|id| healthy.contains(id));
-        }
-        Ok(ids)
+        let targets = self.run.cloud().targets(&spec.target_group_ids).await;
+        let targets =
+            targets.map_err(|error| diagnostics::apply_error("Cannot read the targets of the ingress load balancer", &error))?;
+        let ids = groups.of_pool(pool).flat_map(|group| &group.machines).map(|machine| machine.id.clone());
+        Ok(ids.filter(|id| targets.get(id) == Some(&TargetHealth::Healthy)).collect())
     }
 }
