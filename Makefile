@@ -9,6 +9,10 @@ unexport TF_CLI_CONFIG_FILE
 
 XTASK = $(if $(shell command -v cargo),cargo xtask,$(error cargo is missing from PATH. Install Rust: https://rustup.rs))
 BUILD := cargo build --locked --workspace
+CLOUD := digitalocean
+# Without the AWS SDK, which takes most of the time and memory.
+BUILD_ONE_CLOUD := cargo build --locked --package terraform-provider-inferadb --package acceptance-tests \
+	--no-default-features --features $(CLOUD)
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
 PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --
@@ -21,13 +25,13 @@ help: ## List these commands
 install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
 	@scripts/install.sh
 
-quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it)
-	@$(XTASK) preflight --sandbox
-	@$(BUILD) --bin terraform-provider-inferadb --bin quickstart
-	@KEEP='$(KEEP)' target/debug/quickstart
+quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws)
+	@$(XTASK) preflight --sandbox $(CLOUD)
+	@$(if $(filter aws,$(CLOUD)),$(BUILD),$(BUILD_ONE_CLOUD)) --bin terraform-provider-inferadb --bin quickstart
+	@KEEP='$(KEEP)' target/debug/quickstart --cloud $(CLOUD)
 
-sandbox: ## Run the simulated cloud until Ctrl-C, for your own Terraform
-	@$(XTASK) preflight --sandbox
+sandbox: ## Run the simulated AWS until Ctrl-C, for your own Terraform
+	@$(XTASK) preflight --sandbox aws
 	@$(BUILD) --bin terraform-provider-inferadb --bin sandbox
 	@target/debug/sandbox
 

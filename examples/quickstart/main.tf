@@ -5,11 +5,11 @@ provider "inferadb" {
 # Network and ingress load balancer. They remain when a cluster is replaced.
 resource "inferadb_region" "nyc1" {
   name          = "nyc1"
-  provider_type = "aws"
+  provider_type = var.provider_type
   cidr_block    = var.cidr_block
 }
 
-# Three control-plane nodes in three zones behind a load balancer, and two workers.
+# Three control-plane nodes behind a load balancer, and two workers.
 resource "inferadb_cluster" "demo" {
   name               = "demo"
   region_id          = inferadb_region.nyc1.id

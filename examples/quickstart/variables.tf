@@ -4,6 +4,12 @@ variable "environment" {
   default     = "quickstart"
 }
 
+variable "provider_type" {
+  description = "Cloud to use: `aws` or `digitalocean`. `make quickstart` sets it to the one that it simulates."
+  type        = string
+  default     = "aws"
+}
+
 variable "cidr_block" {
   description = "CIDR block of the network. `make quickstart` sets a loopback range, which makes the simulated nodes reachable."
   type        = string

@@ -48,7 +48,7 @@ fn diagnostic(summary: &str, error: &Error, next_run: &str) -> Diagnostic {
 fn detail(error: &Error, next_run: &str) -> String {
     match error {
         Error::MissingCredentials { message, .. } => format!(
-            "{message}\n\nAdd credentials to one of these places, or check the profile and the role in the provider configuration."
+            "{message}\n\nAdd credentials to one of these places, or check the cloud's block in the provider configuration."
         ),
         Error::Unreachable { endpoint, message } => format!("{endpoint} does not respond: {message}."),
         Error::Settings { setting, message } => {
@@ -123,7 +123,7 @@ mod tests {
         No credentials for AWS: The provider found no credentials in:
         - the instance metadata service: it is disabled
 
-        Add credentials to one of these places, or check the profile and the role in the provider configuration.
+        Add credentials to one of these places, or check the cloud's block in the provider configuration.
         ");
     }
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use clouds::{CloudRegion, ProviderType};
+use clouds::{Support, CloudRegion, ProviderType};
 use tf_provider::{Diagnostic, Path, PlanContext, Value, path};
 
 use crate::provider_data::ProviderData;
-use crate::values::strings;
+use crate::values::{same_elements, strings};
 
 /// CIDR block of all IPv4 addresses.
 pub(crate) const ANYWHERE: &str = "0.0.0.0/0";
@@ -94,6 +94,19 @@ fn excess(cloud: ProviderType, lists: &[(Path, Vec<String>)], ports: usize, othe
         return None;
     }
     Some(ExcessRules { count, others, default_quota: limits.max_rules, quota_name: limits.quota, attribute: longest.clone() })
+}
+
+/// Refuses different CIDR blocks for the two APIs of a cluster, if the cloud's firewall has one list for both.
+pub(crate) fn check_same_cidrs(cloud: ProviderType, kubernetes: &[String], talos: &[String]) -> Result<(), Diagnostic> {
+    let supported = &cloud.descriptor().capabilities;
+    match supported.separate_api_firewalls {
+        Support::Unsupported(reason) if supported.firewall.is_supported() && !same_elements(kubernetes, talos) => {
+            Err(Diagnostic::error(format!("Both APIs need the same allowed CIDR blocks on `{cloud}`"))
+                .detail(format!("{reason} Set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs` to the same list."))
+                .at(path!("talos_api_allowed_cidrs")))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Refuses more nodes than can reach the Kubernetes API. They use its public address, so each needs a rule unless all addresses

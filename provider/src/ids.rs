@@ -191,7 +191,7 @@ mod tests {
         let member = |id: &str| MemberId::from_import(id).unwrap_err().to_string();
         insta::assert_snapshot!(region("production"), @"`production` is not a valid ID. Use `ENVIRONMENT/NAME`, such as `production/nyc1`, or `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as `production/aws/us-east-1/nyc1`.");
         insta::assert_snapshot!(region("production/blue"), @"`production/blue` is not a valid ID. `blue` is not an alias of a cloud region. Use the long form, such as `production/aws/us-east-1/blue`.");
-        insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use `aws` or `docker`.");
+        insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use one of `aws`, `digitalocean`, `docker`.");
         insta::assert_snapshot!(region("Prod/aws/us-east-1/nyc1"), @"`Prod/aws/us-east-1/nyc1` is not a valid ID. `Prod` is not a valid name. Use lower-case letters, digits and hyphens, and a letter or digit at both ends.");
         insta::assert_snapshot!(member("a/b"), @"`a/b` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.");
         insta::assert_snapshot!(member("production/nyc1/"), @"`production/nyc1/` is not a valid ID. The name is empty.");

@@ -7,7 +7,7 @@ use clouds::ProviderType;
 use tf_provider::{Diagnostics, Model, Value};
 
 use crate::backup::{BackupDataSource, BackupResource};
-use crate::cloud_settings::{Aws, CloudSettings, Connectors, Docker};
+use crate::cloud_settings::{Aws, DigitalOcean, CloudSettings, Connectors, Docker};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
 use crate::ids::MAX_SCOPE_NAME;
@@ -16,15 +16,15 @@ use crate::provider_data::ProviderData;
 use crate::region::{RegionDataSource, RegionResource};
 
 /// Creates Kubernetes clusters on Talos Linux for InferaDB, with their networks, load balancers, DNS
-/// records and FoundationDB backup stores, on AWS or Docker.
-#[derive(Model, Clone, Debug, PartialEq)]
+/// records and FoundationDB backup stores, on AWS, DigitalOcean or Docker.
+#[derive(Model, Clone, PartialEq)]
 pub(crate) struct ProviderModel {
     /// Name of the environment, such as `production`: lower-case letters, digits and hyphens, at most 24 characters. It becomes
     /// part of the tags of all cloud resources and of most names, but not of bucket names. You cannot change it for existing
     /// resources.
     #[attr(required, validate = environment)]
     pub(crate) environment: Value<String>,
-    /// IDs of the cloud accounts that the provider may use. For Docker, use the engine's ID in `docker info`. Set this to avoid
+    /// IDs of the cloud accounts that the provider may use. For DigitalOcean, use the team's UUID. For Docker, use the engine's ID in `docker info`. Set this to avoid
     /// changes in the wrong account. Defaults to all accounts.
     #[attr(optional, validate = account_ids)]
     pub(crate) allowed_account_ids: Value<Vec<Value<String>>>,
@@ -41,6 +41,10 @@ pub(crate) struct ProviderModel {
     /// or shared config files contain all settings.
     #[block]
     pub(crate) aws: Value<Aws>,
+    /// Settings for DigitalOcean, with the same names as in the `digitalocean/digitalocean` provider. You can omit the block if
+    /// environment variables contain all settings.
+    #[block]
+    pub(crate) digitalocean: Value<DigitalOcean>,
     /// Settings for Docker. `host`, `cert_path` and `context` are the same as in the `kreuzwerker/docker` provider. You can omit
     /// the block if the Docker CLI is set up.
     #[block]
@@ -97,7 +101,7 @@ impl tf_provider::Provider for Inferadb {
         _cx: &tf_provider::ConfigureContext,
         config: ProviderModel,
     ) -> Result<Arc<ProviderData>, Diagnostics> {
-        let clouds = CloudSettings::new(self.connectors, &config.aws, &config.docker)?;
+        let clouds = CloudSettings::new(self.connectors, &config.aws, &config.digitalocean, &config.docker)?;
         Ok(Arc::new(ProviderData::new(
             config.environment,
             config.allowed_account_ids,
@@ -137,7 +141,7 @@ mod tests {
         assert_eq!(check(&["123456789012", "0f5e0a4f-7d0e-4a6c-9b0e-0d7c4b5a6f10"]), Ok(()));
         assert_eq!(
             check(&["123456789012", "abc"]).unwrap_err(),
-            "`abc` is not an account ID. Use the 12 digits of an AWS account, or the ID of a Docker engine."
+            "`abc` is not an account ID. Use the 12 digits of an AWS account, or the UUID of a DigitalOcean team, or the ID of a Docker engine."
         );
         for wrong in [&[][..], &[""], &["1234-5678-9012"]] {
             assert!(check(wrong).is_err(), "{wrong:?}");

@@ -13,14 +13,15 @@ const NEEDED: u64 = 8 * GB;
 
 #[derive(clap::Args)]
 pub(crate) struct Args {
-    /// Also check what the sandbox needs
-    #[arg(long)]
-    sandbox: bool,
+    /// Also check what the sandbox of this cloud needs
+    #[arg(long, value_name = "CLOUD", value_parser = ["aws", "digitalocean"])]
+    sandbox: Option<String>,
 }
 
 pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
-    require(sh, if args.sandbox { &["cc", "python3"] } else { &["cc"] })?;
-    if args.sandbox {
+    let cloud = args.sandbox.as_deref();
+require(sh, if cloud == Some("aws") { &["cc", "python3"] } else { &["cc"] })?;
+    if cloud.is_some() {
         let is_installed = ["terraform", "tofu"].iter().any(|name| find(sh, name).is_some());
         ensure!(
             is_installed || sh.var_os("TF_BIN").is_some() || Toolbox::new(sh).program("tofu").exists(),
@@ -28,7 +29,7 @@ pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
              https://opentofu.org/docs/intro/install/"
         );
     }
-    memory(sh)
+if cloud.is_none_or(|cloud| cloud == "aws") { memory(sh) } else { Ok(()) }
 }
 
 /// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other programs are closed.

@@ -15,7 +15,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader, copy_bidirectional};
 use tokio::net::{TcpStream, UnixListener, UnixStream};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::instance_host::{Instance, InstanceHost, UserData};
+use crate::instance_host::{Platform, Instance, InstanceHost, UserData};
 use crate::nodes::NodeHost;
 
 /// Maximum length of a line, which can contain a machine config.
@@ -153,6 +153,7 @@ impl Server {
             return self.nodes.restarted(id, None);
         }
         self.nodes.started(Instance {
+platform: Platform::Aws,
             instance_id: id.to_owned(),
             private_ip: address,
             public_ip: None,

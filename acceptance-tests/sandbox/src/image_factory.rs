@@ -114,7 +114,8 @@ fn respond(schematics: &Schematics, size: DiskImageSize, method: &Method, path: 
     }
 }
 
-fn image(schematics: &Schematics, size: DiskImageSize, schematic: &str, version: &str, file: &str) -> Result<Disk, Failure> {
+/// Checks that images with this schematic and version can be built.
+pub(crate) fn check_image(schematics: &Schematics, schematic: &str, version: &str) -> Result<(), Failure> {
     let names = schematics
         .extensions(schematic)
         .ok_or_else(|| (StatusCode::NOT_FOUND, format!("schematic \"{schematic}\" not found")))?;
@@ -127,6 +128,11 @@ fn image(schematics: &Schematics, size: DiskImageSize, schematic: &str, version:
         );
         return Err((StatusCode::BAD_REQUEST, message));
     }
+Ok(())
+}
+
+fn image(schematics: &Schematics, size: DiskImageSize, schematic: &str, version: &str, file: &str) -> Result<Disk, Failure> {
+check_image(schematics, schematic, version)?;
     let architecture = file.strip_prefix("aws-").and_then(|rest| rest.strip_suffix(".raw.xz"));
     match architecture.filter(|architecture| ["amd64", "arm64"].contains(architecture)) {
         Some(architecture) => Ok(Disk::new(version, schematic, architecture, size)),

@@ -29,14 +29,35 @@ impl fmt::Debug for UserData {
     }
 }
 
+/// The cloud that an instance runs on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Platform {
+    /// Instances have only their private address on an interface.
+    Aws,
+    /// Instances have their public address on the first interface, and their private one on the second.
+    DigitalOcean,
+}
+
+impl Platform {
+    /// Returns Talos' name.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Aws => "aws",
+            Self::DigitalOcean => "digital-ocean",
+        }
+    }
+}
+
 /// A new instance.
 #[derive(Clone, Debug)]
 pub struct Instance {
+/// The cloud.
+pub platform: Platform,
     /// `i-0123456789abcdef0`.
     pub instance_id: String,
     /// Address in the subnet.
     pub private_ip: Ipv4Addr,
-    /// Address that the cloud maps to the private one. The instance only finds it in the instance metadata.
+    /// Public address.
     pub public_ip: Option<Ipv4Addr>,
     /// Hostname in the instance metadata, such as `ip-127-10-0-4.ec2.internal`.
     pub private_dns_name: String,
@@ -64,6 +85,15 @@ pub struct Instance {
     pub instance_profile: Option<String>,
     /// Tags at launch.
     pub tags: BTreeMap<String, String>,
+}
+
+impl Instance {
+    /// Returns the address that the kubelet or etcd chooses if its config has these subnets: the first one that fits.
+    pub(crate) fn address_in(&self, subnets: &[ipnet::Ipv4Net]) -> Ipv4Addr {
+        let fits = |address: &Ipv4Addr| subnets.is_empty() || subnets.iter().any(|subnet| subnet.contains(address));
+        let public = self.public_ip.filter(|_| self.platform == Platform::DigitalOcean);
+        public.filter(|public| fits(public) || !fits(&self.private_ip)).unwrap_or(self.private_ip)
+    }
 }
 
 /// Runs the instances of a cloud, which calls it in the order of events on an instance.

@@ -1,6 +1,6 @@
-//! AWS, Talos nodes and the Kubernetes API, simulated on loopback addresses.
+//! AWS, DigitalOcean, Talos nodes and the Kubernetes API, simulated on loopback addresses.
 //!
-//! [`Sandbox`] starts everything. [`aws`] is the cloud, which hands its instances to an [`instance_host`]. [`nodes`] runs them as
+//! [`Sandbox`] starts everything with [`aws`] as the cloud, and [`digitalocean::Sandbox`] with DigitalOcean. A cloud hands its instances to an [`instance_host`]. [`nodes`] runs them as
 //! Talos nodes with a [`kube_api`], and [`load_balancer`] connects clients to them. `image_factory` builds images with system
 //! extensions. The [`ledger`] records every call, and injects faults.
 
@@ -8,6 +8,7 @@ pub mod aws;
 pub mod cli_config;
 pub mod container_nodes;
 pub mod control;
+pub mod digitalocean;
 pub mod docker_engine;
 mod form_encoding;
 mod hash;
@@ -20,6 +21,7 @@ pub mod load_balancer;
 pub mod nodes;
 pub mod python;
 mod sandbox;
+mod xml;
 
 pub use self::aws::Object;
 pub use self::image_factory::disk::DiskImageSize;

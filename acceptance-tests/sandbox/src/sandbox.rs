@@ -39,6 +39,9 @@ pub enum Error {
     /// Error of the cloud.
     #[error(transparent)]
     Aws(#[from] aws::Error),
+    /// The simulated DigitalOcean cannot be started.
+    #[error("cannot start the simulated DigitalOcean: {0}")]
+    DigitalOcean(#[source] std::io::Error),
     /// The Image Factory cannot be started.
     #[error("cannot start the Image Factory: {0}")]
     ImageFactory(#[source] std::io::Error),
@@ -56,13 +59,13 @@ pub enum Error {
 }
 
 /// A reserved number. Dropping it releases the number.
-struct Number {
+pub(crate) struct Number {
     value: u8,
     _held: TcpListener,
 }
 
 impl Number {
-    fn reserve(number: Option<u8>) -> Result<Self, Error> {
+    pub(crate) fn reserve(number: Option<u8>) -> Result<Self, Error> {
         let reserve_number = |value| {
             let listener = TcpListener::bind((Ipv4Addr::new(127, 255, value, 1), NUMBER_PORT));
             listener.map(|listener| Self { value, _held: listener })
@@ -79,12 +82,12 @@ impl Number {
     }
 
     /// Returns the network of the VPCs: `127.10.0.0/16` for the first sandbox. Public addresses start with `127.110`.
-    fn network(&self) -> Ipv4Net {
+    pub(crate) fn network(&self) -> Ipv4Net {
         Ipv4Net::new_assert(Ipv4Addr::new(127, 10 + self.value, 0, 0), 16)
     }
 
     /// Returns the base address of the load balancers: `127.200.0.0` for the first sandbox.
-    fn load_balancers(&self) -> Ipv4Addr {
+    pub(crate) fn load_balancers(&self) -> Ipv4Addr {
         Ipv4Addr::new(127, 200 + self.value, 0, 0)
     }
 }

@@ -14,6 +14,7 @@
 
 mod backup;
 mod cluster;
+mod digitalocean;
 mod documentation;
 mod groups;
 mod harness;

@@ -10,6 +10,10 @@ fn main() -> ExitCode {
         aws: Some(|cloud_region, settings| Box::pin(clouds_aws::connect(&cloud_region.provider_region, settings))),
         #[cfg(not(feature = "aws"))]
         aws: None,
+#[cfg(feature = "digitalocean")]
+digitalocean: Some(|cloud_region, settings| Box::pin(std::future::ready(clouds_digitalocean::connect(&cloud_region.provider_region, settings)))),
+#[cfg(not(feature = "digitalocean"))]
+digitalocean: None,
         #[cfg(feature = "docker")]
         docker: Some(|_, settings| Box::pin(clouds_docker::connect(settings))),
         #[cfg(not(feature = "docker"))]

@@ -40,9 +40,9 @@ pub enum ResourceKind {
     /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress load balancer in an existing
     /// network.
     Region,
-    /// A cluster. Its anchor is the nodes' security group on AWS, and a volume on Docker.
+    /// A cluster. Its anchor is the nodes' security group on AWS, a record in Spaces on DigitalOcean, and a volume on Docker.
     Cluster,
-    /// A backup store. Its anchor is the bucket on AWS, and a volume on Docker.
+    /// A backup store. Its anchor is the bucket on AWS, a record in Spaces on DigitalOcean, and a volume on Docker.
     Backup,
 }
 

@@ -2,6 +2,8 @@
 
 use async_trait::async_trait;
 
+use crate::dns::DnsApi;
+use crate::user_data::UserDataApi;
 use crate::{
     AnchorApi, BackupApi, CloudRegion, ClusterApi, DiskImageApi, GroupApi, IntegrationApi, MachineApi, ObjectApi, RegionApi,
     Result, SecretApi, TokenIssuerApi,
@@ -18,11 +20,11 @@ use crate::{
 pub trait Cloud:
     AnchorApi
     + RegionApi
-    + ClusterApi
+    + DnsApi + ClusterApi
     + IntegrationApi
     + TokenIssuerApi
     + MachineApi
-    + GroupApi
+    + UserDataApi + GroupApi
     + DiskImageApi
     + BackupApi
     + ObjectApi

@@ -10,19 +10,22 @@ use crate::Descriptor;
 pub enum ProviderType {
     /// Amazon Web Services.
     Aws,
+    /// DigitalOcean.
+    DigitalOcean,
     /// A Docker engine.
     Docker,
 }
 
 impl ProviderType {
     /// All clouds, in the order in which messages list them.
-    pub const ALL: &[Self] = &[Self::Aws, Self::Docker];
+    pub const ALL: &[Self] = &[Self::Aws, Self::DigitalOcean, Self::Docker];
 
     /// Returns the value of the attribute `provider_type`.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Aws => "aws",
-            Self::Docker => "docker",
+            Self::DigitalOcean => "digitalocean",
+Self::Docker => "docker",
         }
     }
 
@@ -30,7 +33,8 @@ impl ProviderType {
     pub const fn descriptor(self) -> &'static Descriptor {
         match self {
             Self::Aws => &crate::aws::DESCRIPTOR,
-            Self::Docker => &crate::docker::DESCRIPTOR,
+            Self::DigitalOcean => &crate::digitalocean::DESCRIPTOR,
+Self::Docker => &crate::docker::DESCRIPTOR,
         }
     }
 }
@@ -47,7 +51,7 @@ impl FromStr for ProviderType {
     fn from_str(name: &str) -> std::result::Result<Self, Self::Err> {
         Self::ALL.iter().copied().find(|kind| kind.as_str() == name).ok_or_else(|| {
             let known: Vec<String> = Self::ALL.iter().map(|kind| format!("`{kind}`")).collect();
-            format!("`{name}` is not a supported cloud. Use {}.", known.join(" or "))
+            format!("`{name}` is not a supported cloud. Use one of {}.", known.join(", "))
         })
     }
 }

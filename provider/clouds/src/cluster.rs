@@ -85,7 +85,7 @@ pub struct ClusterSpec {
 /// Actual state of a cluster, without its machines. Missing parts are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterState {
-    /// ID of the anchor: on AWS the nodes' security group, on Docker a volume.
+    /// ID of the anchor: on AWS the nodes' security group, on DigitalOcean a record in Spaces, on Docker a volume.
     pub anchor_id: String,
     /// Security group of the API load balancer.
     pub api_security_group_id: String,
@@ -99,6 +99,8 @@ pub struct ClusterState {
     pub internal_api_address: Option<String>,
     /// `HOST:PORT` of the Talos API on the load balancer, unless it is port 50000 of `api_address`.
     pub talos_api_address: Option<String>,
+    /// CIDR block of the private addresses of machines, on clouds where their interfaces also have other addresses.
+    pub node_cidr: Option<Ipv4Net>,
     /// Target groups for control-plane nodes: port 6443, then 50000.
     pub api_target_group_ids: Vec<String>,
     /// CIDR blocks allowed to reach the Kubernetes API (port 6443), sorted.

@@ -2,6 +2,7 @@
 //!
 //! Each cloud's module has one [`Descriptor`]; [`ProviderType::descriptor`] returns it.
 
+use crate::capabilities::Capabilities;
 use crate::{CloudController, ProviderType};
 
 /// A name that means the same on every cloud, and the cloud's name for it: `nyc1` and `us-east-1`.
@@ -26,6 +27,10 @@ pub struct Descriptor {
     pub machine_type_aliases: &'static [Alias],
     /// Which features the cloud supports.
     pub capabilities: Capabilities,
+    /// Returns the machine config patches that every node needs on this cloud. They come before those of the user.
+    pub config_patches: fn(ConfigPatchInput<'_>) -> Vec<String>,
+    /// Returns the region that has the buckets of a region.
+    pub bucket_region: fn(&str) -> &str,
     /// Returns the shell command that lists the objects in a folder of a bucket, for messages.
     pub list_command: fn(bucket: &str, folder: &str) -> String,
     /// Limits on the user's tags. `None` if there are none.
@@ -57,57 +62,25 @@ pub struct Descriptor {
 pub struct TalosInstaller {
     /// Talos' name of the cloud.
     pub platform: &'static str,
+    /// File extension of the disk images for the cloud, such as `raw.xz`.
+    pub image_format: &'static str,
+    /// Whether Sidero Labs publishes images in the cloud. If not, every cluster gets its own from the Image Factory.
+    pub has_published_images: bool,
     /// ID of the schematic that the official images were built with. It lists their extensions.
     pub official_schematic: &'static str,
     /// The extensions in that schematic.
     pub official_extensions: &'static [&'static str],
 }
 
-/// Whether a cloud supports a feature.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Support {
-    /// It does.
-    Supported,
-    /// It does not. The reason is a sentence for the user.
-    Unsupported(&'static str),
-}
-
-impl Support {
-    /// Returns whether the feature is supported.
-    pub const fn is_supported(self) -> bool {
-        matches!(self, Self::Supported)
-    }
-}
-
-/// Features that attributes of resources depend on.
-#[derive(Debug)]
-pub struct Capabilities {
-    /// Public DNS zones with records, failover and health checks.
-    pub dns: Support,
-    /// Firewall rules for load balancers.
-    pub firewall: Support,
-    /// Backup stores with TLS, encryption, versioning, lifecycle rules and replicas.
-    pub durable_backups: Support,
-    /// Buckets that belong to an account, and encrypt objects with a key of the user.
-    pub bucket_security: Support,
-    /// Regions in networks that the provider has not created.
-    pub existing_networks: Support,
-    /// Regions whose machines have no public addresses.
-    pub private_topology: Support,
-    /// Load balancer ports that are published on a host.
-    pub published_ports: Support,
-    /// Ingress load balancers that send the addresses of clients with the PROXY protocol.
-    pub proxy_protocol: Support,
-    /// System extensions of Talos.
-    pub extensions: Support,
-    /// Spot and autoscaling pools.
-    pub groups: Support,
-    /// Root disks with a size and a type.
-    pub root_disks: Support,
-    /// A cloud controller manager, and roles for nodes and pods.
-    pub cloud_integration: Support,
-    /// Whether upgrades and reboots must use `rebuild_machine` and `restart_machine`, because Talos cannot do them itself.
-    pub rebuilds_machines: bool,
+/// What the config patches of a cloud depend on.
+#[derive(Clone, Copy, Debug)]
+pub struct ConfigPatchInput<'a> {
+    /// Whether the node runs etcd.
+    pub is_control_plane: bool,
+    /// Minor version of the config contract, such as 14.
+    pub contract_minor: u16,
+    /// [`crate::ClusterState::node_cidr`].
+    pub node_cidr: &'a str,
 }
 
 /// Limits on the user's tags.
@@ -199,6 +172,11 @@ impl Descriptor {
             };
             format!("`{name}` is not a known region of `{}`. Use a region such as `{example}`{aliases}.", self.provider_type)
         })
+    }
+
+    /// Returns the schematic of the official images if the cloud has to import them.
+    pub fn imported_schematic(&self) -> Option<&'static str> {
+        self.talos_installer.as_ref().filter(|installer| !installer.has_published_images).map(|installer| installer.official_schematic)
     }
 
     /// Returns the cloud's region if it has only one.

@@ -8,7 +8,7 @@ use futures_util::stream::BoxStream;
 
 use crate::{ClusterRef, Error, Image, Result};
 
-/// A raw disk image that is compressed with xz, in parts. An error is a message, and ends it.
+/// A disk image in [`crate::TalosInstaller::image_format`], in parts. An error is a message, and ends it.
 pub type DiskImage = BoxStream<'static, std::result::Result<Bytes, String>>;
 
 /// Where a disk image comes from.
@@ -16,6 +16,9 @@ pub type DiskImage = BoxStream<'static, std::result::Result<Bytes, String>>;
 pub trait DiskImageSource: Send + Sync {
     /// Starts to read the image. The error is a message.
     async fn open(&self) -> std::result::Result<DiskImage, String>;
+
+    /// Returns the URL of the image, for clouds that download it themselves. The error is a message.
+    async fn url(&self) -> std::result::Result<String, String>;
 }
 
 /// What an uploaded image contains. A cluster has one image for each combination.

@@ -1,7 +1,7 @@
 //! One interface to several clouds.
 //!
 //! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be repeated after an
-//! interruption. Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`] and [`docker`] have only what is known
+//! interruption. Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`], [`digitalocean`] and [`docker`] have only what is known
 //! without a connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are for the
 //! implementations.
 //!
@@ -13,11 +13,14 @@ mod apply_context;
 pub mod aws;
 pub mod backoff;
 mod backup;
+mod capabilities;
 mod cloud;
 mod cloud_region;
 mod cluster;
 mod descriptor;
+pub mod digitalocean;
 mod disk_image;
+mod dns;
 pub mod docker;
 mod error;
 mod group;
@@ -30,17 +33,21 @@ mod secrets;
 pub mod shared_read;
 pub mod tags;
 mod token_issuer;
+mod user_data;
 
 pub use anchor::{AnchorApi, AnchorResource, AnchorTag, OwnershipId, ResourceKind, Scope, check_no_members};
 pub use apply_context::{ApplyContext, Progress, StateObserver};
 pub use backup::{BackupApi, BackupSpec, BackupState, ReplicaSpec, ReplicaState};
 pub use bytes::Bytes;
+pub use capabilities::{Capabilities, Support};
 pub use cloud::Cloud;
+pub use dns::{DnsApi, DnsSpec, DnsState, DnsZone, Failover, HealthCheckSpec};
+pub use user_data::{UserDataApi, UserDataTooLarge};
 pub use cloud_region::{CloudRegion, ProviderType};
 pub use cluster::{ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth};
 pub use descriptor::{
-    AccountIdFormat, Alias, ArchiveClass, Capabilities, DEFAULT_DISK_TYPE, DISK_TYPES, Descriptor, FirewallLimits,
-    HealthCheckLimits, IngressLimits, Support, TagRules, TalosInstaller,
+    AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, DEFAULT_DISK_TYPE, DISK_TYPES, Descriptor, FirewallLimits,
+    HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
 pub use error::{Error, Result, list};
@@ -50,11 +57,11 @@ pub use integration::{
 };
 pub use machine::{
     ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType, Pricing, RootDisk,
-    UserDataTooLarge, VcpuQuota, machine_name,
+     VcpuQuota, machine_name,
 };
 pub use objects::{Bucket, Download, ObjectApi, StoredObject, Upload};
 pub use region::{
-    DnsSpec, DnsState, DnsZone, ExistingNetwork, Failover, HealthCheckSpec, IngressState, NetworkCheck, NetworkProblem,
+    ExistingNetwork, IngressState, NetworkCheck, NetworkProblem,
     NetworkSpec, RegionApi, RegionSpec, RegionState, Subnet, Topology, existing_network_unsupported,
 };
 pub use secrets::{SecretApi, StoredSecret};

@@ -41,9 +41,6 @@ pub trait MachineApi: Send + Sync {
         Ok(())
     }
 
-    /// Checks that user data fits the cloud's limit once it is encoded.
-    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge>;
-
     /// Lists the machines of a cluster except [`MachineStatus::Terminated`] ones, sorted by role, pool and index.
     ///
     /// Leaves out copies, which [`crate::ClusterState::copies`] lists.
@@ -83,9 +80,6 @@ pub trait MachineApi: Send + Sync {
         let _ = machine_ids;
         std::future::pending().await
     }
-
-    /// Returns the decoded user data of a machine, or `None` if the cloud does not return it.
-    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>>;
 
     /// Sets a tag on a machine. Returns once reads show it.
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()>;
@@ -308,12 +302,3 @@ pub struct Image {
     pub needs_uefi: bool,
 }
 
-/// User data that exceeds the cloud's limit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the encoded machine config has {size} bytes; this cloud accepts at most {limit} bytes of user data")]
-pub struct UserDataTooLarge {
-    /// Size in bytes in the cloud's encoding.
-    pub size: usize,
-    /// Maximum size in bytes.
-    pub limit: usize,
-}

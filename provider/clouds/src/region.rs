@@ -6,6 +6,7 @@ use std::net::Ipv4Addr;
 use async_trait::async_trait;
 use ipnet::Ipv4Net;
 
+use crate::dns::{DnsSpec, DnsState};
 use crate::{AnchorResource, ApplyContext, Error, OwnershipId, Result, Scope};
 
 /// Manages regions.
@@ -40,14 +41,6 @@ pub trait RegionApi: Send + Sync {
         Ok(None)
     }
 
-    /// Fails with [`crate::Error::NotFound`] if the account has no such DNS zone.
-    async fn check_dns_zone(&self, zone: &str) -> Result<()>;
-
-    /// Returns a DNS zone. Fails with [`Error::NotFound`] if the account has no such zone.
-    async fn dns_zone(&self, zone: &str) -> Result<DnsZone> {
-        Err(Error::Unsupported { feature: format!("DNS zone `{zone}`"), message: "this cloud has no DNS service".to_owned() })
-    }
-
     /// Creates or updates a region.
     async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState>;
 
@@ -56,15 +49,6 @@ pub trait RegionApi: Send + Sync {
 
     /// Deletes a region. Its clusters and backup stores must be deleted first.
     async fn delete_region(&self, anchor_id: &str, ownership_id: &OwnershipId) -> Result<()>;
-}
-
-/// A public DNS zone of the account.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DnsZone {
-    /// The cloud's ID.
-    pub id: String,
-    /// The servers to which the parent zone must delegate it.
-    pub name_servers: Vec<String>,
 }
 
 /// How the machines of a region reach the internet, and are reached.
@@ -171,49 +155,6 @@ pub struct NetworkProblem {
     pub detail: String,
 }
 
-/// Role of a record in a failover pair.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Failover {
-    /// Returned while it is healthy.
-    Primary,
-    /// Returned while the primary is unhealthy.
-    Secondary,
-}
-
-impl Failover {
-    /// Returns `PRIMARY` or `SECONDARY`, as users and clouds write it.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Primary => "PRIMARY",
-            Self::Secondary => "SECONDARY",
-        }
-    }
-}
-
-/// DNS record that points to the ingress load balancer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DnsSpec {
-    /// Domain of the zone without a trailing dot, for example `inferadb.com`.
-    pub zone: String,
-    /// Name within the zone, for example `api`. Empty for the zone itself.
-    pub record: String,
-    /// Failover routing. `None` for a simple record.
-    pub failover: Option<Failover>,
-    /// HTTPS health check of the target.
-    pub health_check: Option<HealthCheckSpec>,
-}
-
-/// HTTPS health check of a DNS record.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HealthCheckSpec {
-    /// Requested path, for example `/healthz`.
-    pub path: String,
-    /// Consecutive failures until the target is unhealthy, 1 to 10.
-    pub failure_threshold: u8,
-    /// Seconds between checks: 10 or 30.
-    pub request_interval: u8,
-}
-
 /// Actual state of a region. Missing parts are empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RegionState {
@@ -283,21 +224,4 @@ pub struct IngressState {
     pub proxy_protocol: bool,
     /// Host ports by load balancer port.
     pub ports: BTreeMap<u16, u16>,
-}
-
-/// The DNS record.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct DnsState {
-    /// The cloud's ID of the zone.
-    pub zone_id: String,
-    /// Fully qualified name of the record without a trailing dot.
-    pub fqdn: String,
-    /// Domain of the zone without a trailing dot.
-    pub zone: String,
-    /// Failover routing.
-    pub failover: Option<Failover>,
-    /// Settings of the health check.
-    pub health_check: Option<HealthCheckSpec>,
-    /// ID of the health check.
-    pub health_check_id: Option<String>,
 }

@@ -111,11 +111,11 @@ fn the_sdk_has_the_same_features_in_every_selection() {
 
 #[test]
 fn only_the_program_depends_on_a_cloud() {
-    let others = Graph::of("--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-docker");
+    let others = Graph::of("--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-digitalocean --exclude clouds-docker");
     for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
         assert!(others.contains(name), "`{name}` was not checked");
     }
-    for name in ["clouds-aws", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard"] {
+    for name in ["clouds-aws", "clouds-digitalocean", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard"] {
         assert!(!others.contains(name), "another crate depends on `{name}`. Find it with `cargo tree --workspace -i {name}`.");
     }
 }
@@ -124,9 +124,10 @@ fn only_the_program_depends_on_a_cloud() {
 fn features_select_the_clouds_of_the_program() {
     let clouds = |arguments: &str| {
         let graph = Graph::of(&format!("-p terraform-provider-inferadb{arguments}"));
-        (!graph.sdk().is_empty(), graph.contains("bollard"))
+        (!graph.sdk().is_empty(), graph.contains("clouds-digitalocean"), graph.contains("bollard"))
     };
-    assert_eq!(clouds(""), (true, true));
-    assert_eq!(clouds(" --no-default-features --features aws"), (true, false));
-    assert_eq!(clouds(" --no-default-features --features docker"), (false, true));
+    assert_eq!(clouds(""), (true, true, true));
+    assert_eq!(clouds(" --no-default-features --features aws"), (true, false, false));
+assert_eq!(clouds(" --no-default-features --features digitalocean"), (false, true, false));
+    assert_eq!(clouds(" --no-default-features --features docker"), (false, false, true));
 }

@@ -8,7 +8,7 @@ use tf_provider::{Model, Timeouts, Value};
 use super::validators;
 
 /// A backup store for FoundationDB: a bucket with versioning and encryption at rest, without public access, for TLS connections
-/// only. On Docker, it is a container for tests, without versioning, encryption and TLS.
+/// only. On DigitalOcean, it is a private bucket in Spaces with versioning. On Docker, it is a container for tests, without versioning, encryption and TLS.
 ///
 /// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS, the Terraform module
 /// `workload-roles` in the InferaDB repository creates an IAM role for it. On Docker, an access key is in the container's
@@ -33,7 +33,7 @@ pub(crate) struct BackupModel {
     #[attr(optional, default = 7, validate = validators::days)]
     pub(crate) abort_incomplete_days: Value<i64>,
     /// Days after which objects move to an archive with instant access (`GLACIER_IR` on AWS), from 1 to 3650. Defaults to never.
-    /// Not supported on Docker.
+    /// Only supported on AWS.
     #[attr(optional, validate = validators::days)]
     pub(crate) archive_after_days: Value<i64>,
     /// Days after which objects are deleted, from 1 to 3650. Defaults to never. This also deletes files that a continuous backup
@@ -98,7 +98,7 @@ pub(crate) struct BackupModel {
 
     /// Replica of the bucket in a second region. Only objects written after the replica exists are replicated. If you change or
     /// remove this block, the previous replica bucket remains and is listed in `former_replicas`. To use it again, set its region
-    /// and name here. Destroying the backup store also deletes former replicas. Not supported on Docker.
+    /// and name here. Destroying the backup store also deletes former replicas. Only supported on AWS.
     #[block]
     pub(crate) replica: Value<Replica>,
     #[block]

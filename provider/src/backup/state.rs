@@ -69,7 +69,7 @@ pub(super) fn url(id: &MemberId, host: &str) -> Value<String> {
     let RegionId { environment, cloud_region, name } = &id.region;
     // Durable backup stores have TLS.
     let secure = u8::from(cloud_region.descriptor().capabilities.durable_backups.is_supported());
-    let (bucket, region) = (&id.name, &cloud_region.provider_region);
+    let (bucket, region) = (&id.name, (cloud_region.descriptor().bucket_region)(&cloud_region.provider_region));
     format!("blobstore://@{host}/{environment}-{name}?bucket={bucket}&region={region}&secure_connection={secure}").into()
 }
 
@@ -103,7 +103,7 @@ pub(super) fn applied(
 pub(super) fn refreshed(id: &MemberId, state: &BackupModel, existing: &BackupState, status: &str) -> BackupModel {
     let count = |days: Option<u32>| Value::from(days.map(i64::from));
     let durable = id.region.cloud_region.descriptor().capabilities.durable_backups.is_supported();
-    let drift = if status == READY && durable { drift(existing) } else { Vec::new() };
+    let drift = if status == READY && durable { drift(id, existing) } else { Vec::new() };
     // Only durable backup stores have lifecycle rules. The others do not store these.
     let stored = |days: Option<u32>, state: &Value<i64>| if durable { count(days) } else { state.clone() };
     BackupModel {
@@ -125,12 +125,13 @@ pub(super) fn refreshed(id: &MemberId, state: &BackupModel, existing: &BackupSta
     }
 }
 
-fn drift(existing: &BackupState) -> Vec<&'static str> {
+fn drift(id: &MemberId, existing: &BackupState) -> Vec<&'static str> {
+let has_settings = id.region.cloud_region.descriptor().capabilities.bucket_security.is_supported();
     [
         (existing.versioning, "versioning is disabled"),
-        (existing.encrypted, "encryption at rest is disabled"),
+        (existing.encrypted || !has_settings, "encryption at rest is disabled"),
         (existing.public_access_blocked, "public access is not blocked"),
-        (existing.tls_only, "connections without TLS are allowed"),
+        (existing.tls_only || !has_settings, "connections without TLS are allowed"),
     ]
     .into_iter()
     .filter_map(|(is_correct, problem)| (!is_correct).then_some(problem))

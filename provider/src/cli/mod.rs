@@ -79,7 +79,7 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
 }
 
 async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
-    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null)?;
+    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null)?;
     let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
     let text = match command {
         Command::Kubeconfig(args) => Box::pin(credentials::kubeconfig(&provider, args)).await?,

@@ -1,15 +1,17 @@
 //! The provider's settings for each cloud, and connections with them.
 //!
-//! `aws` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block, a field to
+//! `aws`, `digitalocean` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block, a field to
 //! [`Connectors`], and a line to each method of [`CloudSettings`].
 
 mod aws;
+mod digitalocean;
 mod docker;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use clouds::aws::AwsSettings;
+use clouds::digitalocean::DigitalOceanSettings;
 use clouds::docker::DockerSettings;
 use clouds::{Cloud, CloudRegion, ProviderType};
 use futures_util::future::BoxFuture;
@@ -18,6 +20,7 @@ use tf_provider::{Diagnostic, Value};
 use crate::diagnostics;
 
 pub(crate) use aws::Aws;
+pub(crate) use digitalocean::DigitalOcean;
 pub(crate) use docker::Docker;
 
 /// Returns a client for a cloud region, with the cloud's settings.
@@ -28,6 +31,8 @@ pub type Connector<Settings> = fn(&CloudRegion, Settings) -> BoxFuture<'_, cloud
 pub struct Connectors {
     /// Connects to AWS.
     pub aws: Option<Connector<AwsSettings>>,
+/// Connects to DigitalOcean.
+pub digitalocean: Option<Connector<DigitalOceanSettings>>,
     /// Connects to a Docker engine.
     pub docker: Option<Connector<DockerSettings>>,
 }
@@ -37,29 +42,32 @@ pub struct Connectors {
 pub(crate) struct CloudSettings {
     connectors: Connectors,
     aws: Option<AwsSettings>,
+digitalocean: Option<DigitalOceanSettings>,
     docker: Option<DockerSettings>,
 }
 
 impl CloudSettings {
     /// Reads the blocks of the provider configuration.
-    pub(crate) fn new(connectors: Connectors, aws: &Value<Aws>, docker: &Value<Docker>) -> Result<Self, Diagnostic> {
-        Ok(Self { connectors, aws: aws::settings(aws)?, docker: docker::settings(docker) })
+    pub(crate) fn new(connectors: Connectors, aws: &Value<Aws>, digitalocean: &Value<DigitalOcean>, docker: &Value<Docker>) -> Result<Self, Diagnostic> {
+        Ok(Self { connectors, aws: aws::settings(aws)?, digitalocean: digitalocean::settings(digitalocean), docker: docker::settings(docker) })
     }
 
     /// Returns whether all settings of a cloud are known.
     pub(crate) fn are_known(&self, cloud: ProviderType) -> bool {
         match cloud {
             ProviderType::Aws => self.aws.is_some(),
-            ProviderType::Docker => self.docker.is_some(),
+            ProviderType::DigitalOcean => self.digitalocean.is_some(),
+ProviderType::Docker => self.docker.is_some(),
         }
     }
 
     /// Connects to a region of a cloud. `summary` is that of errors from the cloud.
     pub(crate) async fn connect(&self, cloud_region: &CloudRegion, summary: &str) -> Result<Arc<dyn Cloud>, Diagnostic> {
-        let Connectors { aws, docker } = self.connectors;
+        let Connectors { aws, digitalocean, docker } = self.connectors;
         let connecting = match cloud_region.provider_type {
             ProviderType::Aws => aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default())),
-            ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
+            ProviderType::DigitalOcean => digitalocean.map(|connect| connect(cloud_region, self.digitalocean.clone().unwrap_or_default())),
+ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
         };
         let connecting = connecting.ok_or_else(|| not_included(cloud_region.provider_type))?;
         connecting.await.map_err(|error| diagnostics::read_error(summary, &error))
@@ -106,9 +114,10 @@ mod tests {
     async fn connects_only_to_the_clouds_of_the_build() {
         let connectors = Connectors {
             aws: None,
+digitalocean: None,
             docker: Some(|_, _| Box::pin(async { Err(Error::Settings { setting: "host", message: "it is empty".to_owned() }) })),
         };
-        let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null).unwrap();
+        let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null).unwrap();
         let error = async |provider_type| {
             let cloud_region = CloudRegion { provider_type, provider_region: "a".to_owned() };
             settings.connect(&cloud_region, "Cannot connect").await.err().unwrap().to_string()

@@ -21,10 +21,10 @@ use super::validators;
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionModel {
     /// Name of the region: lower-case letters, digits and hyphens, at most 24 characters. On AWS, `nyc1`, `sfo1` and `lon1` stand
-    /// for `us-east-1`, `us-west-1` and `eu-west-2`. For other names, set `provider_region`.
+    /// for `us-east-1`, `us-west-1` and `eu-west-2`. On DigitalOcean, `sfo1` stands for `sfo3`. For other names, set `provider_region`.
     #[attr(required, requires_replace, validate = validators::name)]
     pub(crate) name: Value<String>,
-    /// Cloud to create the region on: `aws` or `docker`.
+    /// Cloud to create the region on: `aws`, `digitalocean` or `docker`.
     #[attr(required, requires_replace, validate = validators::provider_type)]
     pub(crate) provider_type: Value<String>,
     /// Cloud region, such as `us-east-1`, or one of the provider's names, such as `nyc1`. Defaults to the one that `name` stands
@@ -39,7 +39,7 @@ pub(crate) struct RegionModel {
     pub(crate) cidr_block: Value<String>,
     /// `public`, or `private` for nodes without public addresses. In a private region, nodes reach the internet through NAT
     /// gateways. To manage a cluster there, Terraform needs a route to the nodes' private addresses, or the cluster needs
-    /// `public_endpoint = true`. Defaults to `public`. You cannot change it on an existing region. Not supported on Docker.
+    /// `public_endpoint = true`. Defaults to `public`. You cannot change it on an existing region. Only supported on AWS.
     #[attr(optional, computed, validate = validators::topology)]
     pub(crate) topology: Value<String>,
     /// Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but an outage of
@@ -47,7 +47,7 @@ pub(crate) struct RegionModel {
     #[attr(optional)]
     pub(crate) single_nat_gateway: Value<bool>,
     /// Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`. If
-    /// you change it, the load balancer is replaced and gets a new address. Not supported on Docker.
+    /// you change it, the load balancer is replaced and gets a new address. Only supported on AWS.
     #[attr(optional)]
     pub(crate) public_ingress: Value<bool>,
     /// Availability zones to create subnets in, at most 8. Defaults to the first three that offer the machine types `small`,
@@ -61,7 +61,7 @@ pub(crate) struct RegionModel {
     pub(crate) ingress_allowed_cidrs: Value<Vec<Value<String>>>,
     /// Whether the ingress load balancer sends the address of each client to the nodes, with version 2 of the PROXY protocol.
     /// Your ingress controller must accept the protocol on both node ports before you enable it. A change applies to new
-    /// connections. Defaults to `false`. Not supported on Docker.
+    /// connections. Defaults to `false`. Only supported on AWS.
     #[attr(optional)]
     pub(crate) ingress_proxy_protocol: Value<bool>,
     /// Host ports for ports `80` and `443` of the ingress load balancer. Defaults to `{ "80" = 8080, "443" = 8443 }`. Only
@@ -111,7 +111,7 @@ pub(crate) struct RegionModel {
     pub(crate) tags_all: Value<BTreeMap<String, Value<String>>>,
 
     /// Existing network to use instead of a new one. The provider creates load balancers, nodes and security groups in it, and
-    /// deletes them with the region and its clusters. It does not change routes or gateways. Not supported on Docker.
+    /// deletes them with the region and its clusters. It does not change routes or gateways. Only supported on AWS.
     #[block(requires_replace)]
     pub(crate) network: Value<Network>,
     /// DNS record for the ingress load balancer. Not supported on Docker.
@@ -150,10 +150,10 @@ pub(crate) struct Dns {
     pub(crate) record: Value<String>,
     /// Failover role of the region, `PRIMARY` or `SECONDARY`, if two regions share the record. DNS returns the secondary region
     /// while the primary region is unhealthy. A region is unhealthy if no worker accepts connections on node port 30443, or if
-    /// `health_check` fails. Defaults to a record without failover.
+    /// `health_check` fails. Defaults to a record without failover. Only supported on AWS.
     #[attr(optional, validate = validators::failover)]
     pub(crate) failover: Value<String>,
-    /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the record does not use it.
+    /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the record does not use it. Only supported on AWS.
     #[block]
     pub(crate) health_check: Value<HealthCheck>,
 }

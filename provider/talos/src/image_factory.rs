@@ -94,21 +94,23 @@ impl ImageFactory {
         Ok(only_extensions(&schematic))
     }
 
-    /// Downloads a raw disk image, compressed with xz. `platform` is Talos' name of the cloud.
-    pub async fn disk_image(
-        &self,
-        schematic: &str,
-        version: &TalosVersion,
-        platform: &str,
-        architecture: &str,
-    ) -> Result<BoxStream<'static, Result<Bytes, Error>>, Error> {
-        let path = format!("/image/{schematic}/{version}/{platform}-{architecture}.raw.xz");
-        http::download(&self.host, &path, BUILD_TIMEOUT).await
+    /// Downloads a disk image. `file` is `PLATFORM-ARCHITECTURE.FORMAT`, with Talos' name of the cloud.
+    pub async fn disk_image(&self, schematic: &str, version: &TalosVersion, file: &str) -> Result<BoxStream<'static, Result<Bytes, Error>>, Error> {
+        http::download(&self.host, &image_path(schematic, version, file), BUILD_TIMEOUT).await
+    }
+
+    /// Returns the URL of [`ImageFactory::disk_image`].
+    pub fn disk_image_url(&self, schematic: &str, version: &TalosVersion, file: &str) -> String {
+        http::url(&self.host, &image_path(schematic, version, file))
     }
 
     fn parse<T, E: std::fmt::Display>(&self, parsed: Result<T, E>) -> Result<T, Error> {
         parsed.map_err(|error| Error::Malformed { host: self.host.clone(), message: error.to_string() })
     }
+}
+
+fn image_path(schematic: &str, version: &TalosVersion, file: &str) -> String {
+format!("/image/{schematic}/{version}/{file}")
 }
 
 fn only_extensions(schematic: &Json) -> Option<BTreeSet<String>> {

@@ -13,7 +13,7 @@ variable "name" {
 }
 
 variable "provider_type" {
-  description = "Cloud: `aws` or `docker`."
+  description = "Cloud: `aws`, `digitalocean` or `docker`."
   type        = string
   default     = "aws"
 }

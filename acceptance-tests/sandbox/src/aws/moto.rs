@@ -17,7 +17,7 @@ use super::error::Error;
 use super::wire::parameters::Parameters;
 use super::wire::request::Request;
 use super::wire::response::{AwsError, Response};
-use super::wire::xml::Element;
+use crate::xml::Element;
 use crate::python::LIMIT;
 use crate::python::fork_server::{MOTO as SERVER, read_address};
 

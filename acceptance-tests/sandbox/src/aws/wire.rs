@@ -9,4 +9,3 @@ pub(crate) mod route53_actions;
 pub(crate) mod s3_actions;
 pub(crate) mod tags;
 pub(crate) mod wildcards;
-pub(crate) mod xml;

@@ -16,9 +16,6 @@ fn is_factory(host: &str) -> bool {
     host == "factory.talos.dev" || host.starts_with("127.0.0.1:")
 }
 
-/// Platform of all simulated nodes.
-const PLATFORM: &str = "aws";
-
 /// Schematic of the official AMIs since v1.12. It has the extension `siderolabs/ecr-credential-provider`
 /// (`tools/cloud-image-uploader/options.go` of Talos).
 const OFFICIAL_AMI: &str = "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b";
@@ -82,7 +79,7 @@ impl Installer {
             let node = state.in_boot(id, boot).ok_or("the node has shut down")?;
             versions::check_upgrade(&node.system.talos, &self.system.talos)?;
             node.disk.system = self.system.clone();
-            if self.platform != PLATFORM {
+            if self.platform != node.instance.platform.name() {
                 let text = format!("instance `{id}` got an installer for the platform `{}`", self.platform);
                 state.violations.push(text);
             }

@@ -1,4 +1,4 @@
-//! Describes calls to AWS, Talos and Kubernetes.
+//! Describes calls to the cloud, Talos and Kubernetes.
 
 use std::collections::HashMap;
 
@@ -37,10 +37,14 @@ impl Events {
             "CreateInternetGateway" => ("internet gateway", String::new()),
             "CreateRouteTable" => ("route table", String::new()),
             "CreateSecurityGroup" => ("security group", detail("GroupName").to_owned()),
-            "CreateLoadBalancer" => ("load balancer", detail("Name").to_owned()),
+            "CreateLoadBalancer" | "POST /v2/load_balancers" => ("load balancer", detail("Name").to_owned()),
             "CreateTargetGroup" => ("target group", detail("Name").to_owned()),
             "RunInstances" => ("instance", name_tag(&call.detail)),
             "CreateBucket" => ("bucket", detail("Bucket").to_owned()),
+"POST /v2/vpcs" => ("VPC", detail("Name").to_owned()),
+"POST /v2/firewalls" => ("firewall", detail("Name").to_owned()),
+"POST /v2/droplets" => ("Droplet", detail("Name").to_owned()),
+"POST /v2/images" => ("Talos image", String::new()),
             "CreateListener" => return vec![format!("+ listener on port {}", detail("Port"))],
             "PutBucketVersioning" => return vec!["~ bucket versioning".to_owned()],
             "PutBucketEncryption" => return vec!["~ bucket encryption".to_owned()],
@@ -70,6 +74,7 @@ impl Events {
             "DeleteTargetGroup" => "TargetGroupArn",
             "DeleteBucket" => "Bucket",
             "TerminateInstances" => "InstanceId.",
+_ if action.starts_with("DELETE /v2/") => "ResourceId",
             _ => return Vec::new(),
         };
         let ids = detail.as_object().into_iter().flatten().filter(|(name, _)| name.starts_with(parameter));

@@ -1,5 +1,6 @@
 //! `make quickstart`: creates, scales and destroys `examples/quickstart` with Terraform or OpenTofu in the sandbox.
 
+mod cloud;
 mod console;
 mod events;
 mod options;
@@ -14,8 +15,9 @@ use acceptance_tests::terraform::tool::repository;
 use acceptance_tests::terraform::workspace::{Install, LIMIT};
 use acceptance_tests::terraform::{Outcome, Tool, Workspace};
 use clap::Parser as _;
-use sandbox::{Object, Sandbox, SandboxConfig, cli_config};
+use sandbox::{Object, cli_config};
 
+use crate::cloud::Cloud;
 use crate::console::Console;
 use crate::options::Options;
 use crate::progress::Progress;
@@ -48,20 +50,21 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     let tool = Tool::any()?;
     console.text(format!(
         "{} will create a region with a Kubernetes cluster, scale the cluster, and destroy everything again.\n\
-         AWS and the nodes are simulated on this computer: you need no cloud account.",
-        tool.name()
+         {} and the nodes are simulated on this computer: you need no cloud account.",
+tool.name(), options.cloud.name()
     ));
 
     console.heading("Start the sandbox");
-    console.step("Starting the sandbox (the first start installs moto)...");
-    let sandbox = Sandbox::start(SandboxConfig::default()).await?;
+    console.step(match options.cloud { Cloud::Aws => "Starting the sandbox (the first start installs moto)...", Cloud::DigitalOcean => "Starting the sandbox...", });
+    let sandbox = options.cloud.start().await?;
     console.complete(format!("Sandbox ready, with network {}", sandbox.vpc_cidr()));
 
     let mut workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
     workspace.copy_from(&repository().join("examples/quickstart"))?;
-    workspace.write("terraform.tfvars", &format!("cidr_block = {:?}\n", sandbox.vpc_cidr().to_string()))?;
+    let variables = format!("provider_type = {:?}\ncidr_block    = {:?}\n", options.cloud.name().to_lowercase(), sandbox.vpc_cidr());
+workspace.write("terraform.tfvars", &variables)?;
     workspace.set(LOG, "INFO");
-    let mut terraform = Terraform { console, progress: Progress::new(console, &sandbox), workspace };
+    let mut terraform = Terraform { console, progress: Progress::new(console, sandbox.ledger()), workspace };
 
     console.heading("Install the provider");
     terraform.init().await?;
@@ -84,7 +87,7 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     console.heading("Destroy everything");
     terraform.run(&["destroy", "-auto-approve", "-json"]).await?;
     let remaining = sandbox.inventory().await?;
-    sandbox.stop().await;
+    drop(sandbox);
     if !remaining.is_empty() {
         return Err(format!("{} cloud resources were not deleted: {}", remaining.len(), summary(&remaining)).into());
     }
@@ -92,7 +95,7 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
 
     console.heading("Next steps");
     console.text("  make quickstart KEEP=1   Keep the region running and explore it");
-    console.text("  make sandbox             Run your own configuration in the sandbox");
+    console.text("  make sandbox             Run your own configuration on a simulated AWS");
     Ok(())
 }
 
@@ -143,7 +146,7 @@ impl Terraform<'_> {
         self.console.heading("The region is running. To explore it, run these commands in another terminal:");
         self.console.text(format!("\n  cd {}", self.workspace.path().display()));
         for (name, value) in self.workspace.exports() {
-            self.console.text(format!("  export {name}={value}"));
+            self.console.text(format!("  export {name}='{value}'"));
         }
         self.console.text(format!("\n  {program} show"));
         for (config, command) in [

@@ -2,15 +2,20 @@
 
 use clap::Parser;
 
+use crate::cloud::Cloud;
+
 const ENVIRONMENT: &str = "\
 Environment:
   TF_BIN  Terraform or OpenTofu to run [default: terraform, or tofu if it is missing]
   KEEP=1  Same as --keep";
 
-/// Create, scale and destroy an InferaDB region with Terraform, in a simulated AWS on this computer
+/// Create, scale and destroy an InferaDB region with Terraform, in a simulated cloud on this computer
 #[derive(Debug, Parser)]
 #[command(name = "quickstart", after_help = ENVIRONMENT)]
 pub(crate) struct Options {
+    /// Cloud to simulate
+#[arg(long, default_value = "digitalocean")]
+pub(crate) cloud: Cloud,
     /// Keep the region running until Ctrl-C
     #[arg(long)]
     pub(crate) keep: bool,
@@ -19,7 +24,7 @@ pub(crate) struct Options {
 impl Options {
     /// Adds the value of the variable `KEEP`.
     pub(crate) fn with_env(self, keep: Option<&str>) -> Self {
-        Self { keep: self.keep || keep.is_some_and(|value| !value.is_empty() && value != "0") }
+        Self { keep: self.keep || keep.is_some_and(|value| !value.is_empty() && value != "0"), ..self }
     }
 }
 
@@ -37,7 +42,7 @@ mod tests {
             (true, None, true),
             (true, Some("0"), true),
         ] {
-            assert_eq!(Options { keep: option }.with_env(variable).keep, keep, "--keep={option} KEEP={variable:?}");
+            assert_eq!(Options { cloud: Cloud::Aws, keep: option }.with_env(variable).keep, keep, "--keep={option} KEEP={variable:?}");
         }
     }
 }

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use acceptance_tests::terraform::Run;
-use sandbox::Sandbox;
-use sandbox::ledger::Outcome;
+use sandbox::ledger::{Ledger, Outcome};
 use serde_json::Value as Json;
 
 use crate::console::Console;
@@ -18,7 +17,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// Prints each event once.
 pub(crate) struct Progress<'a> {
     console: &'a Console,
-    sandbox: &'a Sandbox,
+    ledger: &'a Ledger,
     events: Events,
     /// Calls that are already handled.
     handled: BTreeSet<u64>,
@@ -26,15 +25,15 @@ pub(crate) struct Progress<'a> {
 }
 
 impl<'a> Progress<'a> {
-    pub(crate) fn new(console: &'a Console, sandbox: &'a Sandbox) -> Self {
-        Self { console, sandbox, events: Events::default(), handled: BTreeSet::new(), printed: BTreeSet::new() }
+    pub(crate) fn new(console: &'a Console, ledger: &'a Ledger) -> Self {
+        Self { console, ledger, events: Events::default(), handled: BTreeSet::new(), printed: BTreeSet::new() }
     }
 
     /// Follows a command until its output ends: Terraform's messages, calls in the sandbox's ledger, and waits in the provider's
     /// log.
     pub(crate) async fn follow(&mut self, run: &mut Run) {
         let (Some(mut messages), Some(mut log)) = (run.messages(), run.log()) else { return };
-        let before = self.sandbox.ledger().newest();
+        let before = self.ledger.newest();
         let mut interval = tokio::time::interval(INTERVAL);
         let mut log_is_open = true;
         loop {
@@ -60,7 +59,7 @@ impl<'a> Progress<'a> {
 
     /// Shows successful calls that were started after call `before`.
     fn show_calls(&mut self, before: u64) {
-        for call in self.sandbox.ledger().calls_after(before) {
+        for call in self.ledger.calls_after(before) {
             // Calls stay open if the client disconnects.
             if call.outcome == Outcome::Open || !self.handled.insert(call.number) || call.outcome != Outcome::Ok {
                 continue;

@@ -31,7 +31,7 @@ fn operation(own: &SecretsBundle, other: &SecretsBundle, api_server: &str) -> Op
     }
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 1)));

@@ -14,7 +14,7 @@ use crate::harness::world::{World, was_applied};
 
 /// Returns the configuration with this patch for all nodes.
 fn patched(world: &World, patch: &Json) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = format!("config_patches = [jsonencode({patch})]"))
+    world.cluster().with_cluster(|it| it.extra = format!("config_patches = [jsonencode({patch})]"))
 }
 
 fn sysctl() -> Json {
@@ -22,7 +22,7 @@ fn sysctl() -> Json {
 }
 
 async fn create_cluster(kind: Kind, world: &World) -> Workspace {
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     workspace
 }
@@ -52,7 +52,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     let workspace = create_cluster(kind, &world).await;
     let first = instance(&cluster(&workspace).await, "control-plane-0");
 
-    let broken = Configuration::cluster(world.cidr())
+    let broken = world.cluster()
         .with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
     workspace.write("main.tf", &broken.hcl()).unwrap();
     let before = world.ledger().newest();
@@ -67,14 +67,14 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     let nodes = assertions::node_objects(&workspace).await;
     assert_eq!(nodes.len(), 5, "the Kubernetes API responds");
 
-    workspace.write("main.tf", &Configuration::cluster(world.cidr()).hcl()).unwrap();
+    workspace.write("main.tf", &world.cluster().hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes();
     workspace.apply_plan().await.unwrap().succeeds();
     assert!(!world.nodes().unwrap().config(&first).unwrap().contains("extraArgs"), "the node has its previous config");
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn an_unknown_api_server_flag_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "no-such-flag": "1" } });
     stops_at_the_first_node(kind, &patch, "kube-apiserver", "unknown flag: --no-such-flag").await;
@@ -96,17 +96,17 @@ async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node(kin
     stops_at_the_first_node(kind, &patch, "kube-scheduler", "unrecognized feature gate: NoSuchGate").await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "image": "ghcr.io/siderolabs/missing:v1.36.8" });
     stops_at_the_first_node(kind, &patch, "kubelet", "ghcr.io/siderolabs/missing:v1.36.8: not found").await;
 }
 
 /// The settings change, but not what Talos makes of them.
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let configuration = world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeAPIServerConfig", "extraArgs": { "profiling": "false" } });
@@ -122,10 +122,10 @@ async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Ki
 }
 
 /// Without an API server, the controller manager and the scheduler crash too, and wait before they start again.
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn repairs_a_single_control_plane_node_without_an_api_server(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1);
+    let configuration = world.cluster().with_cluster(|it| it.control_plane = 1);
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let nodes = world.nodes().unwrap();
@@ -150,7 +150,7 @@ async fn interrupt_and_revert(kind: Kind, world: &World, patch: &Json) -> (Works
     workspace.write("main.tf", &patched(world, patch).hcl()).unwrap();
     // After the dry run and the update of the first node.
     world.kill_provider_at(&workspace, Matcher::talos("ApplyConfiguration").after(1)).await;
-    workspace.write("main.tf", &Configuration::cluster(world.cidr()).hcl()).unwrap();
+    workspace.write("main.tf", &world.cluster().hcl()).unwrap();
     (workspace, first)
 }
 
@@ -166,7 +166,7 @@ async fn reverts_a_config_that_an_interrupted_apply_has_applied(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
     let world = World::start().await;
     let file = json!({ "path": "/var/etc/note", "content": "x", "op": "create", "permissions": 420 });
@@ -223,7 +223,7 @@ async fn keeps_a_kubernetes_version_that_was_upgraded_with_talosctl(kind: Kind) 
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn reverts_a_config_that_was_changed_with_talosctl(kind: Kind) {
     let world = World::start().await;
     let workspace = create_cluster(kind, &world).await;
@@ -243,7 +243,7 @@ async fn reverts_a_config_that_was_changed_with_talosctl(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap().clone();
@@ -254,11 +254,11 @@ async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn changes_reserved_labels_and_taints_without_a_reboot(kind: Kind) {
     let world = World::start().await;
     let with = |pool: &str, workers| {
-        let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| (it.control_plane, it.workers) = (1, workers));
+        let configuration = world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, workers));
         configuration.hcl().replace("name         = \"general\"", &format!("name = \"general\"\n    {pool}"))
     };
     let workspace = world.workspace(kind, &world.region());

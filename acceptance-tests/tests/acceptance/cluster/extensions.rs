@@ -22,7 +22,7 @@ const OFFICIAL: &str = "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f0
 /// Returns a configuration with one control-plane node and these workers, and the sandbox' Image Factory.
 fn small(world: &World, workers: u32, extensions: &[&str]) -> Configuration {
     Configuration::cluster(world.cidr())
-        .with(|it| it.provider_extra = format!("image_factory = \"{}\"", world.aws().image_factory()))
+        .with(|it| it.provider_extra = world.image_factory_setting())
         .with_cluster(|it| {
             (it.control_plane, it.workers) = (1, workers);
             if !extensions.is_empty() {

@@ -7,7 +7,6 @@ use acceptance_tests::terraform::Kind;
 use sandbox::ledger::{Call, Matcher};
 
 use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
 use crate::harness::configuration::large_manifest;
 use crate::harness::world::{Cloud, World, was_applied};
 
@@ -52,9 +51,9 @@ async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance(smoke)]
-async fn creates_scales_and_destroys_on_aws(kind: Kind) {
-    creates_scales_and_destroys(kind, Cloud::Aws).await;
+#[acceptance(every_cloud, smoke)]
+async fn creates_scales_and_destroys_in_the_sandbox(kind: Kind) {
+    creates_scales_and_destroys(kind, Cloud::selected()).await;
 }
 
 #[acceptance(docker)]
@@ -92,9 +91,9 @@ async fn applies_a_patch_in_place(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn applies_patches_in_place(kind: Kind) {
-    applies_a_patch_in_place(kind, Cloud::Aws).await;
+    applies_a_patch_in_place(kind, Cloud::selected()).await;
 }
 
 #[acceptance(docker, slow)]
@@ -128,9 +127,9 @@ async fn reboots_for_a_patch(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn reboots_one_node_at_a_time(kind: Kind) {
-    reboots_for_a_patch(kind, Cloud::Aws).await;
+    reboots_for_a_patch(kind, Cloud::selected()).await;
 }
 
 #[acceptance(docker)]
@@ -141,7 +140,7 @@ async fn restarts_one_container_at_a_time_on_docker(kind: Kind) {
 #[acceptance(slow)]
 async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = large_manifest(60_000));
+    let configuration = world.cluster().with_cluster(|it| it.extra = large_manifest(60_000));
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
 
@@ -163,11 +162,11 @@ async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(every_cloud, slow)]
 async fn creates_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
     for (talos, kubernetes) in [("v1.8.0", "1.31.14"), ("v1.14.1", "1.37.0")] {
         let world = World::start().await;
-        let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+        let configuration = world.cluster().with_cluster(|it| {
             talos.clone_into(&mut it.talos_version);
             kubernetes.clone_into(&mut it.kubernetes_version);
         });
@@ -186,7 +185,7 @@ async fn creates_nodes_in_the_configured_zones(kind: Kind) {
     let world = World::start().await;
     let pool =
         "worker_pool {\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n zones = [\"us-east-1c\", \"us-east-1b\"]\n }";
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = pool.to_owned());
+    let configuration = world.cluster().with_cluster(|it| it.extra = pool.to_owned());
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -204,7 +203,7 @@ async fn creates_nodes_in_the_configured_zones(kind: Kind) {
 #[acceptance]
 async fn refuses_disks_that_no_node_boots_from(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let configuration = world.cluster().with_cluster(|it| {
         let pool = "name         = \"db\"\n    count        = 1\n    machine_type = \"large\"\n    disk_type    = \"io2\"";
         it.extra = format!("worker_pool {{\n    {pool}\n  }}");
     });

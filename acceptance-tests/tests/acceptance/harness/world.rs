@@ -1,13 +1,15 @@
 //! The cloud of a test, and assertions about it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::Pin;
 use std::time::Duration;
 
 use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
-use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig};
+use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean};
+use serde_json::{Value as Json, json};
 
 use super::assertions;
 use super::configuration::Configuration;
@@ -25,7 +27,24 @@ const REAL_NODES: Duration = Duration::from_mins(30);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cloud {
     Aws,
+    DigitalOcean,
     Docker,
+}
+
+tokio::task_local! {
+    static SELECTED: Cloud;
+}
+
+impl Cloud {
+    /// Runs a test on this cloud. `#[acceptance]` calls it.
+    pub(crate) async fn select(self, test: Pin<Box<dyn Future<Output = ()>>>) {
+        SELECTED.scope(self, test).await;
+    }
+
+    /// Returns the cloud of the running test.
+    pub(crate) fn selected() -> Self {
+        SELECTED.try_with(|cloud| *cloud).unwrap_or(Self::Aws)
+    }
 }
 
 /// A cloud with nodes for one test. It is deleted when the value is dropped.
@@ -35,6 +54,7 @@ pub(crate) struct World {
 
 enum Stage {
     Aws(Sandbox),
+DigitalOcean(digitalocean::Sandbox),
     Docker(Engine),
 }
 
@@ -47,9 +67,9 @@ pub(crate) fn tool(kind: Kind) -> Tool {
 }
 
 impl World {
-    /// Starts a sandbox of AWS, with small disk images.
+    /// Starts the cloud of the running test.
     pub(crate) async fn start() -> Self {
-        Self::start_with(SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() }).await
+        Self::start_on(Cloud::selected()).await
     }
 
     /// Starts a sandbox of AWS with this configuration.
@@ -62,7 +82,9 @@ impl World {
     /// Starts a cloud of this type.
     pub(crate) async fn start_on(cloud: Cloud) -> Self {
         match cloud {
-            Cloud::Aws => Self::start().await,
+            Cloud::Aws => Self::start_with(SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() }).await,
+Cloud::DigitalOcean => { test_support::tool("machinery", "machinery");
+Self { stage: Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Config::default()).await.unwrap()) } }
             Cloud::Docker => Self { stage: Stage::Docker(Engine::open()) },
         }
     }
@@ -78,25 +100,26 @@ impl World {
         (world, before, after)
     }
 
-    /// Returns the sandbox of AWS. Panics on Docker.
+    /// Returns the sandbox of AWS. Panics on other clouds.
     pub(crate) fn aws(&self) -> &Sandbox {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox,
-            Stage::Docker(_) => panic!("this test is not for AWS"),
+            _ => panic!("this test is not for AWS"),
         }
     }
 
-    /// Returns the Docker engine. Panics on AWS.
+    /// Returns the Docker engine. Panics on other clouds.
     pub(crate) fn docker(&self) -> &Engine {
         match &self.stage {
             Stage::Docker(engine) => engine,
-            Stage::Aws(_) => panic!("this test is for Docker"),
+            _ => panic!("this test is for Docker"),
         }
     }
 
     pub(crate) fn ledger(&self) -> &Ledger {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.ledger(),
+Stage::DigitalOcean(sandbox) => sandbox.ledger(),
             Stage::Docker(engine) => engine.way.ledger(),
         }
     }
@@ -105,6 +128,7 @@ impl World {
     pub(crate) fn nodes(&self) -> Option<&NodeHost> {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.nodes(),
+Stage::DigitalOcean(sandbox) => Some(sandbox.nodes()),
             Stage::Docker(engine) => engine.nodes.as_ref(),
         }
     }
@@ -113,6 +137,7 @@ impl World {
     pub(crate) fn cidr(&self) -> String {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.vpc_cidr().to_string(),
+Stage::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(),
             Stage::Docker(engine) => engine.cidr(),
         }
     }
@@ -121,6 +146,7 @@ impl World {
     pub(crate) fn region(&self) -> Configuration {
         match &self.stage {
             Stage::Aws(_) => Configuration::region(self.cidr()),
+Stage::DigitalOcean(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "digitalocean".to_owned()),
             Stage::Docker(engine) => engine.region(),
         }
     }
@@ -128,7 +154,7 @@ impl World {
     /// Returns a configuration with a region, and a cluster with three control-plane nodes and two workers.
     pub(crate) fn cluster(&self) -> Configuration {
         match &self.stage {
-            Stage::Aws(_) => Configuration::cluster(self.cidr()),
+            Stage::Aws(_) | Stage::DigitalOcean(_) => self.region().with_cluster(|_| ()),
             Stage::Docker(_) => self.region().with(|it| it.cluster = Some(Engine::cluster())),
         }
     }
@@ -142,6 +168,7 @@ impl World {
     pub(crate) fn workspace(&self, kind: Kind, configuration: &Configuration) -> Workspace {
         let env = match &self.stage {
             Stage::Aws(sandbox) => sandbox.env(),
+Stage::DigitalOcean(sandbox) => sandbox.env(),
             Stage::Docker(engine) => engine.env(),
         };
         let mut workspace = Workspace::new(tool(kind), Install::Override, env).unwrap();
@@ -153,6 +180,38 @@ impl World {
         }
         workspace.write("main.tf", &configuration.hcl()).unwrap();
         workspace
+    }
+
+    /// Returns the provider's setting for the Image Factory of the sandbox.
+    pub(crate) fn image_factory_setting(&self) -> String {
+        let host = if let Stage::DigitalOcean(sandbox) = &self.stage { sandbox.image_factory() } else { self.aws().image_factory() };
+        format!("image_factory = \"{host}\"")
+    }
+
+    /// Deletes an instance out of band.
+    pub(crate) async fn terminate_instance(&self, id: &str) {
+        match &self.stage {
+            Stage::DigitalOcean(sandbox) => drop(sandbox.call("DELETE", &format!("/v2/droplets/{id}"), &Json::Null).unwrap()),
+            _ => assertions::ec2(self, &format!("terminate_instances(InstanceIds=['{id}'])")).await,
+        }
+    }
+
+    /// Stops an instance out of band.
+    pub(crate) async fn stop_instance(&self, id: &str) {
+        match &self.stage {
+            Stage::DigitalOcean(sandbox) => { sandbox.call("POST", &format!("/v2/droplets/{id}/actions"), &json!({ "type": "power_off" })).unwrap(); }
+            _ => assertions::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])")).await,
+        }
+    }
+
+    /// Deletes the API load balancer of the cluster out of band.
+    pub(crate) async fn delete_api_load_balancer(&self) {
+        let inventory = self.inventory().await;
+        let id = &inventory.of("load-balancer").into_iter().find(|balancer| balancer.name.contains("-api")).unwrap().id;
+        match &self.stage {
+            Stage::DigitalOcean(sandbox) => drop(sandbox.call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null).unwrap()),
+            _ => assertions::balancers(self, &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')")).await,
+        }
     }
 
     /// Runs a Python script with boto3, for out-of-band changes. Returns its output.
@@ -169,6 +228,7 @@ impl World {
     pub(crate) async fn inventory(&self) -> Inventory {
         Inventory(match &self.stage {
             Stage::Aws(sandbox) => sandbox.inventory().await.unwrap(),
+Stage::DigitalOcean(sandbox) => sandbox.inventory(),
             Stage::Docker(engine) => engine.way.inventory(&engine.environment()).await.unwrap(),
         })
     }
@@ -177,7 +237,7 @@ impl World {
     pub(crate) async fn node_ids(&self) -> BTreeSet<String> {
         let inventory = self.inventory().await;
         match &self.stage {
-            Stage::Aws(_) => inventory.machines(),
+            Stage::Aws(_) | Stage::DigitalOcean(_) => inventory.machines(),
             Stage::Docker(engine) => {
                 let addresses = inventory.of("machine").into_iter().filter_map(|machine| machine.tags.get(ADDRESS));
                 addresses.filter_map(|address| engine.node_at(address)).collect()
@@ -198,6 +258,7 @@ impl World {
     pub(crate) async fn assert_empty(&self) {
         self.assert_valid_nodes();
         let inventory = self.inventory().await;
+if let Stage::DigitalOcean(sandbox) = &self.stage { assert_eq!(sandbox.violations(), Vec::<String>::new()); }
         assert!(inventory.0.is_empty(), "resources are left in the cloud: {:#?}", inventory.0);
     }
 
@@ -216,14 +277,14 @@ impl Inventory {
 
     /// Returns the IDs of the instances or containers of nodes.
     pub(crate) fn machines(&self) -> BTreeSet<String> {
-        let machines = self.0.iter().filter(|object| ["instance", "machine"].contains(&object.kind.as_str()));
+        let machines = self.0.iter().filter(|object| ["instance", "droplet", "machine"].contains(&object.kind.as_str()));
         machines.map(|object| object.id.clone()).collect()
     }
 
-    /// Returns the number of resources of each kind. Ignores tags that Docker stores as separate objects.
+    /// Returns the number of resources of each kind. Ignores tags that are objects of their own.
     pub(crate) fn counts(&self) -> BTreeMap<String, usize> {
         let mut counts = BTreeMap::new();
-        for object in self.0.iter().filter(|object| object.kind != "mark") {
+        for object in self.0.iter().filter(|object| !["mark", "tag"].contains(&object.kind.as_str())) {
             *counts.entry(object.kind.clone()).or_default() += 1;
         }
         counts

@@ -130,9 +130,9 @@ async fn resumes_an_update_after_a_kill(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn resumes_an_update_after_the_provider_was_killed(kind: Kind) {
-    resumes_an_update_after_a_kill(kind, Cloud::Aws).await;
+    resumes_an_update_after_a_kill(kind, Cloud::selected()).await;
 }
 
 #[acceptance(docker, slow)]
@@ -150,9 +150,9 @@ async fn resumes_a_region_after_terraform_was_killed(kind: Kind) {
     resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, odd, World::region).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(every_cloud, slow)]
 async fn resumes_a_cluster_after_the_provider_was_killed(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, even, World::cluster).await;
+    resumes_after_kills((kind, Cloud::selected()), Signal::KillProvider, even, World::cluster).await;
 }
 
 #[acceptance(slow)]
@@ -185,9 +185,9 @@ async fn resumes_a_region_that_was_killed_halfway(kind: Kind) {
     resumes_after_kills((kind, Cloud::Aws), Signal::KillTerraform, |point| point == 5, World::region).await;
 }
 
-#[acceptance(smoke)]
+#[acceptance(every_cloud, smoke)]
 async fn resumes_a_cluster_that_was_killed_halfway(kind: Kind) {
-    resumes_after_kills((kind, Cloud::Aws), Signal::KillProvider, |point| point == 4, World::cluster).await;
+    resumes_after_kills((kind, Cloud::selected()), Signal::KillProvider, |point| point == 4, World::cluster).await;
 }
 
 #[acceptance]

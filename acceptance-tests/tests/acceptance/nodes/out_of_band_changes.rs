@@ -4,12 +4,11 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
 use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
 use crate::harness::world::World;
 
 /// Creates a cluster. Returns the ID of the instance of node `general-0`.
 async fn create_cluster(kind: Kind, world: &World) -> (Workspace, String) {
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap().to_owned();
@@ -31,7 +30,7 @@ async fn assert_repaired(world: &World, workspace: &Workspace) {
 async fn recreates_a_terminated_worker(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
+    world.terminate_instance(&instance).await;
     assert_repaired(&world, &workspace).await;
 }
 
@@ -39,31 +38,31 @@ async fn recreates_a_terminated_worker(kind: Kind) {
 async fn recreates_a_terminated_worker_with_a_changed_config(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
+    world.terminate_instance(&instance).await;
     let patch = "config_patches = [yamlencode({ machine = { sysctls = { \"vm.max_map_count\" = \"262144\" } } })]";
-    let patched = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch.to_owned());
+    let patched = world.cluster().with_cluster(|it| it.extra = patch.to_owned());
     workspace.write("main.tf", &patched.hcl()).unwrap();
     assert_repaired(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn starts_a_stopped_worker(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
-    assertions::ec2(&world, &format!("stop_instances(InstanceIds=['{instance}'])")).await;
+    world.stop_instance(&instance).await;
     let machines = world.inventory().await.machines();
     assert!(machines.contains(&instance));
     workspace.plan().await.unwrap().has_changes().warns(&["Start 1 node: general-0"]);
     assert_repaired(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn recreates_a_terminated_control_plane_node(kind: Kind) {
     let world = World::start().await;
     let (workspace, _) = create_cluster(kind, &world).await;
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
+    world.terminate_instance(instance).await;
     assert_repaired(&world, &workspace).await;
 }
 
@@ -74,26 +73,26 @@ async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Ki
     let (workspace, _) = create_cluster(kind, &world).await;
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["control-plane-1"]["instance_id"].as_str().unwrap();
-    assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
+    world.terminate_instance(instance).await;
     let file = "{ path = \"/var/etc/note\", content = \"x\", op = \"create\", permissions = 420 }";
     let patch = format!(
         "config_patches = [jsonencode({{ machine = {{ files = [{file}] }} }})]\n  timeouts {{\n    update = \"2m\"\n  }}"
     );
-    let patched = Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = patch);
+    let patched = world.cluster().with_cluster(|it| it.extra = patch);
     workspace.write("main.tf", &patched.hcl()).unwrap();
     assert_repaired(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
     let world = World::start().await;
     let configuration =
-        Configuration::cluster(world.cidr()).with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
+        world.cluster().with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
     let before = workspace.attributes("inferadb_cluster.demo").await.unwrap();
-    assertions::balancers(&world, "[elb.delete_load_balancer(LoadBalancerArn=b['LoadBalancerArn']) for b in elb.describe_load_balancers()['LoadBalancers'] if 'demo-api' in b['LoadBalancerName']]").await;
+    world.delete_api_load_balancer().await;
 
     let plan = workspace.plan().await.unwrap().has_changes();
     assert_eq!(plan.planned().into_iter().collect::<Vec<_>>(), [("inferadb_cluster.demo".to_owned(), "update".to_owned())]);
@@ -111,14 +110,14 @@ async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
 #[acceptance]
 async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr());
+    let configuration = world.cluster();
     let protected = configuration.clone().with_cluster(|it| it.extra = "deletion_protection = true".to_owned());
     let workspace = world.workspace(kind, &protected);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     for name in ["control-plane-0", "control-plane-2"] {
         let instance = cluster["nodes"][name]["instance_id"].as_str().unwrap();
-        assertions::ec2(&world, &format!("terminate_instances(InstanceIds=['{instance}'])")).await;
+        world.terminate_instance(instance).await;
     }
     // Drift that the apply cannot repair either.
     let group = cluster["security_group_id"].as_str().unwrap();

@@ -7,7 +7,6 @@ use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, Workspace};
 
 use crate::harness::assertions;
-use crate::harness::configuration::Configuration;
 use crate::harness::world::{Cloud, World};
 
 /// Makes nodes hang, and their status checks fail for this long. Returns their instance IDs.
@@ -24,7 +23,7 @@ pub(super) async fn hang(world: &World, workspace: &Workspace, names: &[&str], m
 
 async fn replaces_an_unhealthy_node(kind: Kind, name: &str) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
 
@@ -57,7 +56,7 @@ async fn replaces_an_unhealthy_control_plane_node(kind: Kind) {
 #[acceptance]
 async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     hang(&world, &workspace, &["control-plane-0", "control-plane-2", "general-0", "general-1"], 30).await;
     let plan = workspace.plan().await.unwrap().is_empty_plan();
@@ -70,10 +69,10 @@ async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -113,7 +112,7 @@ async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
 #[acceptance]
 async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1);
+    let configuration = world.cluster().with_cluster(|it| it.control_plane = 1);
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
@@ -139,7 +138,7 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
     let with = |talos: &str| {
-        Configuration::cluster(world.cidr()).with_cluster(|it| {
+        world.cluster().with_cluster(|it| {
             (it.talos_version, it.kubernetes_version) = (talos.to_owned(), "1.35.4".to_owned());
             it.control_plane = 1;
         })
@@ -158,10 +157,10 @@ async fn a_repair_during_an_upgrade_leaves_a_worker_available(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(slow)]
+#[acceptance(any_cloud, slow)]
 async fn replaces_a_node_that_kubernetes_reports_as_unresponsive(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = 1));
+    let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| it.control_plane = 1));
     workspace.apply().await.unwrap().succeeds();
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     let nodes = world.nodes().unwrap();

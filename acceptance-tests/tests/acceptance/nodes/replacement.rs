@@ -33,9 +33,9 @@ pub(super) async fn is_complete(world: &World, workspace: &Workspace) {
 pub(super) fn surge(calls: &[Call], before: usize) -> usize {
     let (mut existing, mut most) = (before, before);
     for call in calls.iter().filter(|call| was_applied(call)) {
-        if Matcher::cloud("ec2", "RunInstances").matches(call) {
+        if ["RunInstances", "POST /v2/droplets"].contains(&call.action.as_str()) {
             existing += 1;
-        } else if Matcher::cloud("ec2", "TerminateInstances").matches(call) {
+        } else if ["TerminateInstances", "DELETE /v2/droplets/{droplet_id}"].contains(&call.action.as_str()) {
             existing -= 1;
         }
         most = most.max(existing);
@@ -45,7 +45,7 @@ pub(super) fn surge(calls: &[Call], before: usize) -> usize {
 
 async fn replaces_nodes_for_another_machine_type(kind: Kind, control_plane: u32) {
     let world = World::start().await;
-    let before = Configuration::cluster(world.cidr()).with_cluster(|it| it.control_plane = control_plane);
+    let before = world.cluster().with_cluster(|it| it.control_plane = control_plane);
     let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     let old = cluster(&workspace).await;
@@ -78,13 +78,13 @@ async fn replaces_three_control_plane_nodes_and_the_workers(kind: Kind) {
     replaces_nodes_for_another_machine_type(kind, 3).await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn replaces_a_single_control_plane_node_and_the_workers(kind: Kind) {
     replaces_nodes_for_another_machine_type(kind, 1).await;
 }
 
 fn surging_pool(world: &World, machine_type: &str) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 0);
         it.extra = format!(
             "worker_pool {{\n name = \"fast\"\n count = 4\n max_surge = 2\n machine_type = \"{machine_type}\"\n taints = [\"a=b:NoSchedule\"]\n }}"
@@ -122,7 +122,7 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
     const POINTS: usize = 6;
     let world = World::start().await;
     let with_type = |name: &str| {
-        let configuration = Configuration::cluster(world.cidr());
+        let configuration = world.cluster();
         configuration.with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 1);
             (it.control_plane_type, it.worker_type) = (name.to_owned(), name.to_owned());
@@ -167,7 +167,7 @@ async fn resumes_after_kills_while_nodes_are_replaced(kind: Kind) {
 async fn replaces_the_nodes_of_a_removed_zone_and_changes_taints_in_place(kind: Kind) {
     let world = World::start().await;
     let pool = |extra: &str| {
-        Configuration::cluster(world.cidr()).with_cluster(|it| {
+        world.cluster().with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 0);
             it.extra = format!("worker_pool {{\n name = \"edge\"\n count = 2\n machine_type = \"small\"\n {extra}\n }}");
         })

@@ -46,7 +46,7 @@ const EVERYTHING: &str = r#"
 "#;
 
 fn everything(world: &World) -> Configuration {
-    Configuration::cluster(world.cidr())
+    world.cluster()
         .with(|it| it.provider_extra = "default_tags = { team = \"platform\" }".to_owned())
         .with_cluster(|it| it.extra = in_documents(EVERYTHING))
 }
@@ -123,10 +123,10 @@ async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr());
+    let configuration = world.cluster();
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let patched = configuration.with_cluster(|it| {
@@ -216,7 +216,7 @@ print(next(image["ImageId"] for image in images if image["OwnerId"] != "54003650
 async fn imports_custom_images_and_large_manifests(kind: Kind) {
     let world = World::start().await;
     let image = other_image(&world).await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {
+    let configuration = world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 1;
         it.extra = format!("image = \"{image}\"\n{}", large_manifest(60_000));
@@ -236,7 +236,7 @@ async fn imports_custom_images_and_large_manifests(kind: Kind) {
 #[acceptance]
 async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr());
+    let configuration = world.cluster();
     let first = world.workspace(kind, &configuration);
     world.aws().set_instance_quota(Some(3));
     first.apply().await.unwrap().fails();
@@ -260,7 +260,7 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
 #[acceptance]
 async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr());
+    let configuration = world.cluster();
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let talosconfig = assertions::credentials(&first, "talosconfig").await;
@@ -290,7 +290,7 @@ async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
 #[acceptance]
 async fn imports_a_cluster_with_a_stopped_node(kind: Kind) {
     let world = World::start().await;
-    let first = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let first = world.workspace(kind, &world.cluster());
     first.apply().await.unwrap().succeeds();
     let cluster = first.attributes("inferadb_cluster.demo").await.unwrap();
     let instance = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap();

@@ -10,7 +10,7 @@ use crate::harness::imports::import;
 use crate::harness::world::World;
 
 fn small_cluster(world: &World) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         it.control_plane = 1;
         it.workers = 0;
     })
@@ -74,7 +74,7 @@ async fn a_refresh_never_restores_deletion_protection(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn deletion_protection_holds_for_other_states(kind: Kind) {
     let world = World::start().await;
     let configuration = small_cluster(&world);

@@ -25,7 +25,7 @@ async fn assert_refused(old: &Json, new: &Json, cloud: Cloud) {
     let (mut current, previous) = (parse(new, "talosconfig"), parse(old, "talosconfig"));
     let context = current["context"].as_str().unwrap().to_owned();
     let mut endpoints = vec![current["contexts"][&context]["endpoints"][0].clone()];
-    if cloud == Cloud::Aws {
+    if cloud != Cloud::Docker {
         // Each node checks certificates itself.
         let nodes = new["nodes"].as_object().unwrap().values();
         endpoints.extend(nodes.map(|node| node["private_ip"].clone()));
@@ -95,9 +95,9 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn rotates_the_cas(kind: Kind) {
-    rotates(kind, Cloud::Aws, 1, &[]).await;
+    rotates(kind, Cloud::selected(), 1, &[]).await;
 }
 
 #[acceptance(slow)]

@@ -121,9 +121,9 @@ async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
 
     let configs: Vec<String> = match (cloud, world.nodes()) {
         (Cloud::Aws, _) => assertions::machine_configs(&world).await.into_values().collect(),
-        (Cloud::Docker, Some(nodes)) => nodes.configs(),
+        (_, Some(nodes)) => nodes.configs(),
         // The configs of real nodes are not available here.
-        (Cloud::Docker, None) => return,
+        (_, None) => return,
     };
     let control_planes: Vec<Json> = configs
         .iter()
@@ -149,7 +149,7 @@ async fn does_not_leak_secrets_on_docker(kind: Kind) {
     does_not_leak_secrets(kind, Cloud::Docker).await;
 }
 
-#[acceptance(smoke)]
-async fn does_not_leak_secrets_on_aws(kind: Kind) {
-    does_not_leak_secrets(kind, Cloud::Aws).await;
+#[acceptance(every_cloud, smoke)]
+async fn does_not_leak_secrets_in_the_sandbox(kind: Kind) {
+    does_not_leak_secrets(kind, Cloud::selected()).await;
 }

@@ -115,9 +115,9 @@ async fn upgrades_two_minor_versions(kind: Kind, cloud: Cloud) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
-async fn upgrades_two_minor_versions_on_aws(kind: Kind) {
-    upgrades_two_minor_versions(kind, Cloud::Aws).await;
+#[acceptance(any_cloud)]
+async fn upgrades_two_minor_versions_in_the_sandbox(kind: Kind) {
+    upgrades_two_minor_versions(kind, Cloud::selected()).await;
 }
 
 #[acceptance(docker, slow)]
@@ -165,7 +165,7 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -185,7 +185,7 @@ async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) 
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn refuses_feature_gates_that_the_new_version_has_removed(kind: Kind) {
     let world = World::start().await;
     let configuration = at(&world.cluster(), "1.35.4").with_cluster(|it| (it.control_plane, it.workers) = (1, 1));

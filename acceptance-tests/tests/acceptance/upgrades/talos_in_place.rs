@@ -16,7 +16,7 @@ use crate::harness::world::World;
 const CONTROL_PLANE: &str = "control-plane";
 
 pub(crate) fn configuration(world: &World, talos_version: &str, workers: u32) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         talos_version.clone_into(&mut it.talos_version);
         // Talos v1.12 to v1.14 support this version.
         "1.35.4".clone_into(&mut it.kubernetes_version);
@@ -96,7 +96,7 @@ pub(crate) async fn wait_until_ready(nodes: &NodeHost, instances: &[String]) {
     tokio::time::timeout(Duration::from_secs(30), ready).await.unwrap();
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn upgrades_one_minor_version_after_the_other(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -160,12 +160,12 @@ async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
     stops_if_an_installer_refuses(kind, "v1.12.0", "v1.13.9", &["runs Talos v1.12.0", "instead of v1.13.9", "system log"]).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
     stops_if_an_installer_refuses(kind, "v1.13.9", "v1.14.1", &["no GPT partition table", "still runs v1.13.9"]).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn names_the_disruption_budget_that_blocks_a_drain(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -228,7 +228,7 @@ async fn stops_if_a_node_does_not_come_back(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     let world = World::start().await;
     let one = |version: &str| configuration(&world, version, 0).with_cluster(|it| it.control_plane = 1);
@@ -249,7 +249,7 @@ async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -268,7 +268,7 @@ async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
 }
 
 /// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would have no API server.
-#[acceptance]
+#[acceptance(any_cloud)]
 async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves(kind: Kind) {
     let world = World::start().await;
     let at = |version: &str| configuration(&world, version, 1).with_cluster(|it| it.control_plane = 1);

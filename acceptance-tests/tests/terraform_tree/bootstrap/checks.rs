@@ -62,7 +62,7 @@ async fn credentials_account_and_quota() {
     - the web identity token: $AWS_WEB_IDENTITY_TOKEN_FILE was not set
     - the container's credentials endpoint: ECS provider not configured
     - the instance metadata service: IMDS disabled by AWS_EC2_METADATA_DISABLED env var set to `true`
-    Add credentials to one of these places, or check the profile and the role in the provider configuration. [2]
+    Add credentials to one of these places, or check the cloud's block in the provider configuration. [2]
     ");
     assert_snapshot!(refusal(&fork, &format!("AWS_ACCESS_KEY_ID=AKIAUNKNOWN {TRIAL}")).await, @r"
     `terraform-provider-inferadb account` failed: Cannot connect to `aws/us-east-1`

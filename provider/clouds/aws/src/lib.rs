@@ -49,7 +49,7 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use clouds::aws::AwsSettings;
 use clouds::{
-    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
+    AnchorApi, DnsApi, UserDataApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec,
     ExistingNetwork, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType, NetworkCheck, ObjectApi, OwnershipId,
     Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TargetHealth, TokenIssuer, TokenIssuerApi,
@@ -123,14 +123,6 @@ impl RegionApi for Aws {
 
     async fn free_nat_addresses(&self) -> Result<Option<usize>> {
         region::free_addresses(self).await
-    }
-
-    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
-        region::hosted_zone(self, zone).await.map(drop)
-    }
-
-    async fn dns_zone(&self, zone: &str) -> Result<clouds::DnsZone> {
-        region::dns_zone(self, zone).await
     }
 
     async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
@@ -216,6 +208,30 @@ impl TokenIssuerApi for Aws {
 }
 
 #[async_trait]
+impl DnsApi for Aws {
+    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
+        region::hosted_zone(self, zone).await.map(drop)
+    }
+
+    async fn dns_zone(&self, zone: &str) -> Result<clouds::DnsZone> {
+        region::dns_zone(self, zone).await
+    }
+
+}
+
+#[async_trait]
+impl UserDataApi for Aws {
+    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
+        cluster::user_data::compress(user_data).map(drop)
+    }
+
+    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        cluster::user_data::read(self, machine_id).await
+    }
+
+}
+
+#[async_trait]
 impl MachineApi for Aws {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
         cluster::machine_types::machine_type(self, name).await
@@ -229,10 +245,6 @@ impl MachineApi for Aws {
         cluster::images::image(self, talos_version, architecture, image_id).await
     }
 
-    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
-        cluster::user_data::compress(user_data).map(drop)
-    }
-
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
         cluster::machines::list(self, cluster_anchor_id, CACHED).await
     }
@@ -243,10 +255,6 @@ impl MachineApi for Aws {
 
     async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
         cluster::machines::create(self, cluster, spec).await
-    }
-
-    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        cluster::user_data::read(self, machine_id).await
     }
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {

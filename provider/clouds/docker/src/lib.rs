@@ -39,7 +39,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clouds::docker::{DockerSettings, REGION};
 use clouds::{
-    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
+    AnchorApi, DnsApi, UserDataApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, Error, Image, IntegrationApi, Machine,
     MachineApi, MachineSpec, MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
     TargetHealth, TokenIssuerApi, UserDataTooLarge, VolumePolicy,
@@ -100,10 +100,6 @@ impl RegionApi for Docker {
         Ok(ranges.collect())
     }
 
-    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
-        Err(region::no_dns(zone))
-    }
-
     async fn apply_region(&self, spec: &RegionSpec, cx: &ApplyContext<'_, RegionState>) -> Result<RegionState> {
         region::apply(self, spec, cx).await
     }
@@ -154,6 +150,26 @@ impl ClusterApi for Docker {
 }
 
 #[async_trait]
+impl DnsApi for Docker {
+    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
+        Err(region::no_dns(zone))
+    }
+
+}
+
+#[async_trait]
+impl UserDataApi for Docker {
+    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
+        machine_container::check_user_data(user_data)
+    }
+
+    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        machines::user_data(self, machine_id).await
+    }
+
+}
+
+#[async_trait]
 impl MachineApi for Docker {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
         machine_types::machine_type(self, name).await
@@ -175,10 +191,6 @@ impl MachineApi for Docker {
         images::pull_once(self, image_id).await
     }
 
-    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge> {
-        machine_container::check_user_data(user_data)
-    }
-
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
         machines::list(self, cluster_anchor_id, CACHED).await
     }
@@ -197,10 +209,6 @@ impl MachineApi for Docker {
 
     async fn watch_machines(&self, machine_ids: &[String]) -> Error {
         machines::watch(self, machine_ids).await
-    }
-
-    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        machines::user_data(self, machine_id).await
     }
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {

@@ -1,8 +1,9 @@
 //! What is known about AWS without connecting to it.
 
 use super::controller::CLOUD_CONTROLLER;
+use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{
-    AccountIdFormat, ArchiveClass, Capabilities, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits, Support, TagRules,
+    AccountIdFormat, ArchiveClass, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits, TagRules,
     TalosInstaller,
 };
 use crate::{Alias, ProviderType};
@@ -45,9 +46,13 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     machine_type_aliases: MACHINE_TYPE_ALIASES,
     capabilities: Capabilities {
         dns: Support::Supported,
-        firewall: Support::Supported,
-        durable_backups: Support::Supported,
-        bucket_security: Support::Supported,
+dns_failover: Support::Supported,
+firewall: Support::Supported,
+        separate_api_firewalls: Support::Supported,
+durable_backups: Support::Supported,
+        backup_archive: Support::Supported,
+backup_replicas: Support::Supported,
+bucket_security: Support::Supported,
         existing_networks: Support::Supported,
         private_topology: Support::Supported,
         published_ports: Support::Unsupported("Load balancers on AWS have their own addresses and listen on ports 80 and 443."),
@@ -58,6 +63,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         cloud_integration: Support::Supported,
         rebuilds_machines: false,
     },
+    config_patches: |_| Vec::new(),
+    bucket_region: |region| region,
     list_command: |bucket, folder| format!("aws s3 ls --recursive s3://{bucket}/{folder}"),
     // EC2 accepts more characters than the APIs of Elastic Load Balancing and IAM, which take `[\p{L}\p{Z}\p{N}_.:/=+\-@]*`.
     tag_rules: Some(TagRules {
@@ -98,6 +105,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     // (`tools/cloud-image-uploader/options.go` in siderolabs/talos).
     talos_installer: Some(TalosInstaller {
         platform: "aws",
+image_format: "raw.xz",
+has_published_images: true,
         official_schematic: "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b",
         official_extensions: &["siderolabs/ecr-credential-provider"],
     }),

@@ -1,6 +1,7 @@
 //! What is known about Docker without connecting to an engine.
 
-use crate::descriptor::{AccountIdFormat, Capabilities, Descriptor, Support, TagRules};
+use crate::capabilities::{Capabilities, Support};
+use crate::descriptor::{AccountIdFormat, Descriptor, TagRules};
 use crate::{Alias, ProviderType};
 
 /// The only region. It stands for the whole engine.
@@ -10,6 +11,13 @@ pub const TOOL_PREFIXES: [&str; 2] = ["com.docker.", "desktop.docker."];
 
 const MACHINE_TYPE_ALIASES: &[Alias] = &[("small", "2cpu-2gib"), ("medium", "2cpu-4gib"), ("large", "4cpu-8gib")];
 
+const NO_DNS: Support = Support::Unsupported("Docker has no public DNS.");
+const NO_FIREWALL: Support = Support::Unsupported("Docker publishes ports on the host, where everyone who can reach the host can use them.");
+const NO_DURABLE_BACKUPS: Support = Support::Unsupported(
+    "On Docker, a backup store is a container with one volume: it has no TLS, encryption, versioning, lifecycle rules \
+     or replicas. Everyone who can use the Docker engine can read its keys.",
+);
+
 /// Docker.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     provider_type: ProviderType::Docker,
@@ -17,12 +25,13 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     region_aliases: &[(REGION, REGION)],
     machine_type_aliases: MACHINE_TYPE_ALIASES,
     capabilities: Capabilities {
-        dns: Support::Unsupported("Docker has no public DNS."),
-        firewall: Support::Unsupported("Docker publishes ports on the host, where everyone who can reach the host can use them."),
-        durable_backups: Support::Unsupported(
-            "On Docker, a backup store is a container with one volume: it has no TLS, encryption, versioning, lifecycle rules \
-             or replicas. Everyone who can use the Docker engine can read its keys.",
-        ),
+        dns: NO_DNS,
+        dns_failover: NO_DNS,
+        firewall: NO_FIREWALL,
+        separate_api_firewalls: NO_FIREWALL,
+        durable_backups: NO_DURABLE_BACKUPS,
+        backup_archive: NO_DURABLE_BACKUPS,
+        backup_replicas: NO_DURABLE_BACKUPS,
         bucket_security: Support::Unsupported("On Docker, a bucket is a local directory, without an account or a KMS key."),
         existing_networks: Support::Unsupported("On Docker, the provider creates a network for each region."),
         private_topology: Support::Unsupported(
@@ -38,6 +47,8 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         cloud_integration: Support::Unsupported("A Docker engine has no cloud controller manager and no IAM roles."),
         rebuilds_machines: true,
     },
+    config_patches: |_| Vec::new(),
+    bucket_region: |region| region,
     list_command: |bucket, folder| format!("cd '{bucket}' && find {folder}* -type f"),
     tag_rules: Some(TagRules {
         max_count: usize::MAX,

@@ -23,7 +23,7 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
     }
     let Some(region) = config.region_id.as_str().and_then(|id| id.parse::<RegionId>().ok()) else { return };
     check_capabilities(region.cloud_region.provider_type, config, diagnostics);
-    if !region.cloud_region.descriptor().capabilities.durable_backups.is_supported() {
+    if !region.cloud_region.descriptor().capabilities.backup_replicas.is_supported() {
         return;
     }
     let Some(replica_region) = config.replica.known().and_then(|replica| replica.provider_region.as_str()) else { return };
@@ -40,14 +40,8 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
 
 /// Refuses attributes that the cloud does not support.
 fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &mut Diagnostics) {
-    let attributes = [
-        (!config.noncurrent_days.is_null(), path!("noncurrent_days")),
-        (!config.abort_incomplete_days.is_null(), path!("abort_incomplete_days")),
-        (!config.archive_after_days.is_null(), path!("archive_after_days")),
-        (!config.retention_days.is_null(), path!("retention_days")),
-        (!config.replica.is_null(), path!("replica")),
-    ];
-    capabilities::check(cloud, cloud.descriptor().capabilities.durable_backups, attributes, diagnostics);
+    let supported = &cloud.descriptor().capabilities;
+for (support, is_set, attribute) in [(supported.durable_backups, !config.noncurrent_days.is_null(), path!("noncurrent_days")),(supported.durable_backups, !config.abort_incomplete_days.is_null(), path!("abort_incomplete_days")),(supported.backup_archive, !config.archive_after_days.is_null(), path!("archive_after_days")),(supported.durable_backups, !config.retention_days.is_null(), path!("retention_days")),(supported.backup_replicas, !config.replica.is_null(), path!("replica")),] { capabilities::check(cloud, support, [(is_set, attribute)], diagnostics); }
 }
 
 /// Refuses to destroy or replace a backup store with `deletion_protection`.

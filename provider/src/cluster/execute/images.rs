@@ -49,24 +49,32 @@ struct FactoryImage<'a> {
     spec: &'a Spec,
     schematic: String,
     version: TalosVersion,
-    platform: &'static str,
-    architecture: String,
+    file: String,
+}
+
+impl FactoryImage<'_> {
+    /// Returns the Image Factory, once it has the schematic.
+    async fn factory(&self) -> Result<ImageFactory, String> {
+        let created = self.region_context.create_schematic(self.spec).await;
+        created.map_err(|errors| errors.into_iter().map(|error| error.detail_text().to_owned()).collect::<Vec<_>>().join("\n"))?;
+        Ok(ImageFactory::new(&self.region_context.image_factory))
+    }
 }
 
 #[async_trait]
 impl DiskImageSource for FactoryImage<'_> {
+    async fn url(&self) -> Result<String, String> {
+        Ok(self.factory().await?.disk_image_url(&self.schematic, &self.version, &self.file))
+    }
+
     async fn open(&self) -> Result<DiskImage, String> {
-        let created = self.region_context.create_schematic(self.spec).await;
-        created
-            .map_err(|errors| errors.into_iter().map(|error| error.detail_text().to_owned()).collect::<Vec<_>>().join("\n"))?;
-        let factory = ImageFactory::new(&self.region_context.image_factory);
-        let image = factory.disk_image(&self.schematic, &self.version, self.platform, &self.architecture).await;
+        let image = self.factory().await?.disk_image(&self.schematic, &self.version, &self.file).await;
         Ok(image.map_err(|error| error.to_string())?.map(|part| part.map_err(|error| error.to_string())).boxed())
     }
 }
 
 impl Run<'_> {
-    /// Returns the ID of the image for a machine type. The first call for an image with extensions uploads it.
+    /// Returns the ID of the image for a machine type. The first call for an image that the cloud lacks uploads it.
     pub(crate) async fn image(&self, machine_type: &str, schematic: Option<&str>) -> Result<String, Diagnostics> {
         let Self { spec, region_context, .. } = *self;
         let summary = format!("Cannot find an image for machine type `{machine_type}`");
@@ -76,18 +84,21 @@ impl Run<'_> {
             return Err(Diagnostic::error(summary).detail("Choose another `machine_type`.").into());
         };
         let version = spec.talos_version().clone();
+let extensions = if schematic.is_some() { " with extensions" } else { "" };
+let schematic = schematic.or(spec.cloud().descriptor().imported_schematic().filter(|_| spec.image.is_none()));
         let (Some(schematic), Some(installer)) = (schematic.map(str::to_owned), &spec.cloud().descriptor().talos_installer)
         else {
             return Ok(self.cloud().image(&version.to_string(), &architecture, spec.image.as_deref()).await.map_err(failed)?.id);
         };
-        let summary = format!("Cannot upload the Talos image with extensions for `{architecture}`");
+        let summary = format!("Cannot upload the Talos image{extensions} for `{architecture}`");
         let image = DiskImageSpec {
             schematic: schematic.clone(),
             talos_version: version.to_string(),
             architecture: architecture.clone(),
             tags: spec.tags.clone(),
         };
-        let source = FactoryImage { region_context, spec, schematic, version, platform: installer.platform, architecture };
+        let file = format!("{}-{architecture}.{}", installer.platform, installer.image_format);
+let source = FactoryImage { region_context, spec, schematic, version, file };
         let image = self.cloud().upload_image(&self.cluster_ref(), &image, &source).await;
         Ok(image.map_err(|error| diagnostics::apply_error(&summary, &error))?.id)
     }

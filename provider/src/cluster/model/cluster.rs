@@ -43,7 +43,7 @@ pub(crate) struct ClusterModel {
     /// Nodes do not reboot.
     #[attr(required, validate = validators::kubernetes_version)]
     pub(crate) kubernetes_version: Value<String>,
-    /// Image for new nodes: an AMI ID on AWS, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker.
+    /// Image for new nodes: an AMI ID on AWS, the ID of a custom image on DigitalOcean, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker.
     /// Defaults to the official image of `talos_version`.
     #[attr(optional)]
     pub(crate) image: Value<String>,
@@ -66,18 +66,18 @@ pub(crate) struct ClusterModel {
     #[attr(optional, default = "10.96.0.0/12", requires_replace, validate = validators::service_cidr)]
     pub(crate) service_cidr: Value<String>,
     /// IPv4 CIDR blocks allowed to reach the Kubernetes API (port 6443). Include the address that Terraform connects from.
-    /// Defaults to `0.0.0.0/0`. In a public region, restricting access limits the cluster to 240 nodes, because each node then
+    /// Defaults to `0.0.0.0/0`. In a public region on AWS, restricting access limits the cluster to 240 nodes, because each node then
     /// needs its own firewall rule. Not supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) kubernetes_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// IPv4 CIDR blocks allowed to reach the Talos API (port 50000) on the load balancer and on each node. Include the address
-    /// that Terraform connects from. Defaults to `0.0.0.0/0`. Not supported on Docker.
+    /// that Terraform connects from. Defaults to `0.0.0.0/0`. On DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// Whether the API load balancer has a public address. Always `true` in a region with `topology = "public"`. Defaults to
     /// `false` in a private region. To set it to `true` there, also set `kubernetes_api_allowed_cidrs` and
     /// `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot
-    /// change this attribute on an existing cluster. Not supported on Docker.
+    /// change this attribute on an existing cluster. Only supported on AWS.
     #[attr(optional, computed)]
     pub(crate) public_endpoint: Value<bool>,
     /// Additional host names and IP addresses for the certificates of the Kubernetes API and the Talos API.
@@ -92,7 +92,7 @@ pub(crate) struct ClusterModel {
     pub(crate) credentials_in_state: Value<bool>,
     /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles.
     /// Defaults to `true` for new clusters on AWS. You can enable it on a running cluster with Talos v1.13 or later, but you
-    /// cannot disable it. Not supported on Docker.
+    /// cannot disable it. Only supported on AWS.
     #[attr(optional, computed)]
     pub(crate) cloud_integration: Value<bool>,
     /// URL of the issuer of service-account tokens. Defaults to a public S3 bucket that the provider creates. If your account
@@ -126,11 +126,11 @@ pub(crate) struct ClusterModel {
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
     /// ARN of the service-linked role that Auto Scaling uses to launch the nodes of spot and autoscaling pools. Defaults to
-    /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Not supported on Docker.
+    /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Only supported on AWS.
     #[attr(optional, validate = arn::validate_autoscaling_role)]
     pub(crate) autoscaling_role_arn: Value<String>,
     /// ARN of a KMS key in the cluster's cloud region that encrypts the root disks. Defaults to the account's default key for
-    /// EBS. A change applies to new nodes only, and replaces the nodes of spot and autoscaling pools. Not supported on Docker.
+    /// EBS. A change applies to new nodes only, and replaces the nodes of spot and autoscaling pools. Only supported on AWS.
     #[attr(optional, validate = arn::validate_kms_key)]
     pub(crate) disk_kms_key_arn: Value<String>,
     /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Increase the number of a node to replace it. Each defaults to
@@ -175,7 +175,7 @@ pub(crate) struct ClusterModel {
     /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine config defaults of this version.
     #[attr(computed)]
     pub(crate) config_contract: Value<String>,
-    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the
+    /// ID of the nodes' security group. On DigitalOcean, the ID in the names and tags of the cluster's objects. On Docker, the name of the volume that identifies the
     /// cluster.
     #[attr(computed)]
     pub(crate) security_group_id: Value<String>,
@@ -192,6 +192,10 @@ pub(crate) struct ClusterModel {
     /// Address of the Talos API, with the port if it is not 50000.
     #[attr(computed)]
     pub(crate) talos_endpoint: Value<String>,
+    /// CIDR block from which the kubelet and etcd take their address. Null on clouds where nodes have only one address on their
+    /// interfaces.
+    #[attr(computed)]
+    pub(crate) node_cidr: Value<String>,
     /// Cluster ID for controllers and add-ons: `ENVIRONMENT-REGION-NAME`. It is the `ID` in the tag `kubernetes.io/cluster/ID`.
     /// Null without `cloud_integration`.
     #[attr(computed)]

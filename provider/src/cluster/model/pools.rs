@@ -18,10 +18,10 @@ pub(crate) struct ControlPlane {
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
     /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
-    /// a time. Not supported on Docker.
+    /// a time. Only supported on AWS.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
-    /// Type of the root disk, `gp3` or `gp2`. Not supported on Docker.
+    /// Type of the root disk, `gp3` or `gp2`. Only supported on AWS.
     #[attr(optional, default = clouds::DEFAULT_DISK_TYPE.to_owned(), validate = validators::disk_type)]
     pub(crate) disk_type: Value<String>,
     /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
@@ -50,10 +50,10 @@ pub(crate) struct WorkerPool {
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
     /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
-    /// a time. Not supported on Docker.
+    /// a time. Only supported on AWS.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
-    /// Type of the root disk, `gp3` or `gp2`. Not supported on Docker.
+    /// Type of the root disk, `gp3` or `gp2`. Only supported on AWS.
     #[attr(optional, default = clouds::DEFAULT_DISK_TYPE.to_owned(), validate = validators::disk_type)]
     pub(crate) disk_type: Value<String>,
     /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
@@ -64,7 +64,7 @@ pub(crate) struct WorkerPool {
     #[attr(optional, validate = validators::max_surge)]
     pub(crate) max_surge: Value<i64>,
     /// Maximum number of the pool's nodes that can be unavailable at the same time, from 1 to 1000. Defaults to 1. Nodes that are
-    /// already down count towards the limit. On AWS, changes of `talos_version` or `extensions` reboot up to this many nodes in
+    /// already down count towards the limit. Except on Docker, changes of `talos_version` or `extensions` reboot up to this many nodes in
     /// parallel. If a pool has more unhealthy nodes than the limit, the provider suspects a wider outage and stops replacing
     /// unhealthy nodes in the whole cluster.
     #[attr(optional, validate = validators::max_unavailable)]
@@ -86,11 +86,11 @@ pub(crate) struct WorkerPool {
 
     /// Spot Instances for the pool, in an Auto Scaling group per zone. All nodes get the label
     /// `node.kubernetes.io/lifecycle=spot` and the taint `spot-instance=true:NoSchedule`. Changes of versions, patches, labels,
-    /// taints and disks replace the nodes. Not supported on Docker.
+    /// taints and disks replace the nodes. Only supported on AWS.
     #[block]
     pub(crate) spot: Value<Spot>,
     /// Size limits for the cluster autoscaler. The pool gets an Auto Scaling group per zone. Requires `cloud_integration`.
-    /// Changes of versions, patches, labels, taints and disks replace the nodes. Not supported on Docker.
+    /// Changes of versions, patches, labels, taints and disks replace the nodes. Only supported on AWS.
     #[block]
     pub(crate) autoscaling: Value<Autoscaling>,
 }

@@ -16,8 +16,8 @@ pub(crate) struct EtcdSnapshots {
     /// that runs Terraform, where the files are not encrypted.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
-    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials. Not supported
-    /// on Docker.
+    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials. Only supported
+    /// on AWS.
     #[attr(optional, validate = arn::validate_account_id)]
     pub(crate) expected_bucket_owner: Value<String>,
     /// Folder in the bucket, such as `etcd`. Defaults to the top level.
@@ -27,7 +27,7 @@ pub(crate) struct EtcdSnapshots {
     #[attr(optional, default = 10, validate = keep)]
     pub(crate) keep: Value<i64>,
     /// ARN of the KMS key that encrypts the snapshots and secrets. Defaults to the key of the bucket's default encryption, which
-    /// must be a customer managed one. Not supported on Docker.
+    /// must be a customer managed one. Only supported on AWS.
     #[attr(optional, validate = arn::validate_kms_key)]
     pub(crate) kms_key_arn: Value<String>,
 }
@@ -38,8 +38,8 @@ pub(crate) struct RestoreFrom {
     /// Name of the bucket. It can be in another region. On Docker, the absolute path of a directory.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
-    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials. Not supported
-    /// on Docker.
+    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials. Only supported
+    /// on AWS.
     #[attr(optional, validate = arn::validate_account_id)]
     pub(crate) expected_bucket_owner: Value<String>,
     /// Path of the snapshot in the bucket (its S3 object key).

@@ -81,7 +81,7 @@ pub(crate) struct ClusterData {
     /// CIDR blocks allowed to reach the Talos API.
     #[attr(computed)]
     talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// ID of the nodes' security group. On Docker, which has no security groups, the name of the volume that identifies the
+    /// ID of the nodes' security group. On DigitalOcean, the ID in the names and tags of the cluster's objects. On Docker, the name of the volume that identifies the
     /// cluster.
     #[attr(computed)]
     security_group_id: Value<String>,

@@ -24,6 +24,7 @@ pub(crate) fn set_endpoints(model: &mut ClusterModel, cluster: &ClusterState) {
     let public = endpoint(&cluster.api_address);
     model.talos_endpoint = cluster.talos_api_address.as_deref().unwrap_or(host(&public)).into();
     model.internal_endpoint = cluster.internal_api_address.as_deref().map(endpoint).into();
+model.node_cidr = cluster.node_cidr.map(|cidr| cidr.to_string()).into();
     model.endpoint = public.into();
     if model.public_endpoint.is_unknown() {
         model.public_endpoint = cluster.public_api.into();

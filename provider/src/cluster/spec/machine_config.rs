@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{Cloud, MachineRole, UserDataTooLarge};
+use clouds::{ConfigPatchInput, ProviderType, Cloud, MachineRole, UserDataTooLarge};
 use sha2::{Digest, Sha256};
 use talos::config::{ClusterInput, GenerateError, MachineConfig, NodeInput, Role, generate};
 use talos::patch::Patch;
@@ -23,6 +23,9 @@ const PLACEHOLDER_HOST: &str = "inferadb-environment-region-cluster-api-01234567
 /// Stands for the URL of a token issuer that is still unknown.
 const PLACEHOLDER_ISSUER: &str = "https://inferadb-oidc-0123456789abcdef01234567.s3.provider-region-1.amazonaws.com";
 
+/// Stands for a `node_cidr` that is still unknown.
+const PLACEHOLDER_CIDR: &str = "192.168.100.0/23";
+
 /// Stands for a zone that is still unknown.
 pub(crate) const PLACEHOLDER_ZONE: &str = "zone-1a";
 
@@ -36,7 +39,10 @@ const MACHINE_TYPE_LABEL: &str = "node.kubernetes.io/instance-type";
 #[derive(Clone)]
 pub(crate) struct ConfigInput {
     pub(crate) cluster: ClusterInput,
+    /// `None` while it is unknown.
+    cloud: Option<ProviderType>,
     provider_region: String,
+node_cidr: String,
     controller: Option<Controller>,
     /// Number of patches for the whole cluster. The patches of each node start with them.
     cluster_patches: usize,
@@ -81,6 +87,8 @@ impl ConfigInput {
                 external_cloud_provider: controller.is_some(),
             },
             controller,
+cloud: model.provider_type.as_str().and_then(|name| name.parse().ok()),
+node_cidr: model.node_cidr.as_str().unwrap_or(PLACEHOLDER_CIDR).to_owned(),
             provider_region: model.provider_region.as_str()?.to_owned(),
             cluster_patches: model.config_patches.known().map_or(0, Vec::len),
         })
@@ -142,9 +150,17 @@ impl<'a> ConfigGenerator<'a> {
         format!("{:016x}", digest.iter().take(8).fold(0_u64, |number, byte| number << 8 | u64::from(*byte)))
     }
 
+    /// Returns the patches for the cloud and its controller.
+    fn cloud_patches(&self, node: &DesiredNode) -> Vec<String> {
+        let input = ConfigPatchInput { is_control_plane: node.is_control_plane(), contract_minor: self.contract().minor(), node_cidr: &self.input.node_cidr };
+        let of_cloud = self.input.cloud.map(|cloud| (cloud.descriptor().config_patches)(input));
+        let of_controller = self.controller().map(|controller| controller.patches(node.role, self.contract()));
+        of_cloud.into_iter().chain(of_controller).flatten().collect()
+    }
+
     /// Returns the machine config of a node.
     pub(crate) fn node_config(&self, node: &DesiredNode, zone: &str, machine_type: &str) -> Result<MachineConfig, Diagnostics> {
-        let own = self.controller().map(|controller| controller.patches(node.role, self.contract())).unwrap_or_default();
+        let own = self.cloud_patches(node);
         let mut patches = Vec::new();
         for text in &own {
             patches.push(Patch::parse(text, self.talos_version()).map_err(|error| generation_error(node, &error.to_string()))?);

@@ -23,8 +23,11 @@ pub(super) fn cloud(config: &RegionModel) -> Option<ProviderType> {
 pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &mut Diagnostics) {
     let Some(cloud) = cloud(config) else { return };
     let supported = &cloud.descriptor().capabilities;
+    let dns = config.dns.known().filter(|_| supported.dns.is_supported());
     for (support, is_set, attribute) in [
         (supported.dns, !config.dns.is_null(), path!("dns")),
+(supported.dns_failover, dns.is_some_and(|dns| dns.failover.is_known()), path!("dns", "failover")),
+(supported.dns_failover, dns.is_some_and(|dns| dns.health_check.is_known()), path!("dns", "health_check")),
         (supported.existing_networks, !config.network.is_null(), path!("network")),
         (supported.private_topology, !config.topology.is_null(), path!("topology")),
         (supported.private_topology, !config.single_nat_gateway.is_null(), path!("single_nat_gateway")),

@@ -122,10 +122,14 @@ async fn refusal(host: &str, response: Response<Incoming>) -> Error {
     Error::Refused { host: host.to_owned(), status, message }
 }
 
+pub(super) fn url(host: &str, path: &str) -> String {
+    let scheme = if is_loopback(host) { "http" } else { "https" };
+format!("{scheme}://{host}{path}")
+}
+
 /// Sends a request, and follows redirects.
 async fn follow(host: &str, method: &Method, path: &str, body: &str) -> Result<Response<Incoming>, Cause> {
-    let scheme = if is_loopback(host) { "http" } else { "https" };
-    let mut uri: Uri = format!("{scheme}://{host}{path}").parse()?;
+    let mut uri: Uri = url(host, path).parse()?;
     for _ in 0..=MAX_REDIRECTS {
         let request = Request::builder()
             .method(method)

@@ -20,7 +20,7 @@ use crate::aws::state::auto_scaling_groups::{Group, Hook, Key, Lifecycle, invali
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 fn key(request: &Request, account: &str, name: Option<&str>) -> Key {
     (account.to_owned(), request.region.clone(), name.unwrap_or_default().to_owned())

@@ -12,7 +12,7 @@ use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::tags;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Actions whose responses were compared with those of AWS.
 pub(crate) const REVIEWED: &[&str] = &[

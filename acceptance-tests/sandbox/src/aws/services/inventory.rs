@@ -15,7 +15,7 @@ use crate::aws::state::budgets;
 use crate::aws::state::instances::Phase;
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::response::AwsError;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// A cloud resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

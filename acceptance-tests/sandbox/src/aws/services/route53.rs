@@ -16,7 +16,7 @@ use crate::aws::moto::Caller;
 use crate::aws::state::UsedReference;
 use crate::aws::wire::request::{Request, digest};
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 use crate::ledger::Ticket;
 
 /// Actions whose responses were compared with those of AWS.

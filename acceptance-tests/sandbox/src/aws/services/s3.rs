@@ -18,7 +18,7 @@ use crate::aws::wire::request::{Request, Service};
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::s3_actions;
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Actions whose responses were compared with those of AWS.
 pub(crate) const REVIEWED: &[&str] = &[

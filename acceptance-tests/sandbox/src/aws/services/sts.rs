@@ -22,7 +22,7 @@ use crate::aws::wire::parameters::{Parameters, decode_path};
 use crate::aws::wire::request::{Request, WEB_IDENTITY};
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 fn invalid(message: impl Into<String>) -> AwsError {
     AwsError::new("InvalidIdentityToken", message)

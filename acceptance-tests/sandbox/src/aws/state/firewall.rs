@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 use ipnet::Ipv4Net;
 
 use super::load_balancers::LoadBalancer;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// A rule for TCP ports.
 #[derive(Clone, Debug, Default)]

@@ -2,7 +2,7 @@
 
 use super::request::{Request, Service};
 use super::response::{AwsError, Response};
-use super::xml::Element;
+use crate::xml::Element;
 
 /// An action with paginated responses.
 struct Paged {

@@ -7,7 +7,7 @@ use http::{HeaderMap, Method};
 use serde_json::{Map, Value as Json};
 
 use super::parameters::{Parameters, decode_path};
-use super::xml::Element;
+use crate::xml::Element;
 use super::{ebs_actions, route53_actions, s3_actions};
 use crate::hash::hex;
 

@@ -5,7 +5,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use serde_json::{Value as Json, json};
 
 use super::request::Service;
-use super::xml::Element;
+use crate::xml::Element;
 use crate::ledger::Fault;
 
 /// Header with the error code of services that respond with JSON.

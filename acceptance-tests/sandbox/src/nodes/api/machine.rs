@@ -179,7 +179,7 @@ fn version(call: &Call) -> Result<Reply, Status> {
     let message = wire::Version {
         metadata: None,
         version: Some(version),
-        platform: Some(wire::PlatformInfo { name: "aws".to_owned(), mode: "cloud".to_owned() }),
+        platform: Some(wire::PlatformInfo { name: call.read(|node| node.instance.platform.name())?.to_owned(), mode: "cloud".to_owned() }),
         features: Some(wire::FeaturesInfo { rbac: true }),
     };
     Ok(Reply::message(&wire::VersionResponse { messages: vec![message] }))

@@ -213,6 +213,17 @@ impl MachineConfig {
         self.map_at(&["machine", "nodeLabels"], "KubeNodeConfig", "labels")
     }
 
+    /// Subnets from which the kubelet takes its address.
+    pub(crate) fn kubelet_subnets(&self) -> Vec<ipnet::Ipv4Net> {
+        let node_ip = self.at(&["machine", "kubelet", "nodeIP"]).or_else(|| self.document("KubeNodeConfig")?.get("nodeIP"));
+        subnets(node_ip.and_then(|node_ip| node_ip.get("validSubnets")))
+    }
+
+    /// Subnets from which etcd takes its address.
+    pub(crate) fn etcd_subnets(&self) -> Vec<ipnet::Ipv4Net> {
+        subnets(self.at(&["cluster", "etcd", "advertisedSubnets"]))
+    }
+
     /// Annotations of the Node object.
     pub(crate) fn node_annotations(&self) -> BTreeMap<String, String> {
         self.map_at(&["machine", "nodeAnnotations"], "KubeNodeConfig", "annotations")
@@ -281,4 +292,8 @@ pub(super) fn host_of(url: &str) -> &str {
 fn tag_of(image: &str) -> String {
     let image = image.split('@').next().unwrap_or_default();
     image.rsplit_once(':').map(|(_, tag)| tag.to_owned()).filter(|tag| !tag.contains('/')).unwrap_or_default()
+}
+
+fn subnets(list: Option<&Value>) -> Vec<ipnet::Ipv4Net> {
+list.and_then(Value::as_array).into_iter().flatten().filter_map(|subnet| subnet.as_str()?.parse().ok()).collect()
 }

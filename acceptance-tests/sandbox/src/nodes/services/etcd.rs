@@ -91,7 +91,7 @@ fn new_member(state: &mut State, id: &str, boot: u64, learner: bool) -> Option<M
         id: rand::random::<u64>() | 1,
         name: String::new(),
         instance: id.to_owned(),
-        address: node.instance.private_ip,
+        address: node.etcd_address(),
         learner,
     })
 }
@@ -183,7 +183,7 @@ async fn start_member(runtime: &Arc<Runtime>, id: &str, boot: u64, data: EtcdDat
     state.update(|state| {
         if let Some(node) = state.in_boot(id, boot) {
             node.set_service("etcd", "Running", "Started task etcd for container etcd");
-            let (name, address) = (node.hostname(), node.instance.private_ip);
+            let (name, address) = (node.hostname(), node.etcd_address());
             if let Some(member) = state.etcd[data.cluster].members.iter_mut().find(|member| member.id == data.member) {
                 member.name = name;
                 // Talos updates the peer URLs (`internal/app/machined/pkg/controllers/etcd/advertised_peer.go`).

@@ -82,7 +82,7 @@ fn registration(node: &Node, config: &MachineConfig) -> NodeRegistration {
         labels,
         annotations,
         taints,
-        internal_ip: node.instance.private_ip,
+        internal_ip: node.instance.address_in(&config.kubelet_subnets()),
         // Only a cloud controller manager knows these.
         external_ip: None,
         provider_id: None,

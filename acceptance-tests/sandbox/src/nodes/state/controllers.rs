@@ -6,6 +6,7 @@ mod kubernetes;
 
 use std::fmt::Write;
 
+use crate::instance_host::Platform;
 use super::State;
 use super::node::Node;
 use super::resources::{Output, Spec};
@@ -69,7 +70,8 @@ impl Outputs {
             ("runtime", "PlatformMetadatas.talos.dev", "network.PlatformConfigController"),
             "platformmetadata",
             format!(
-                "platform: aws\nhostname: {}\nregion: {}\nzone: {}\ninstanceType: {}\ninstanceId: {}\nproviderId: {}\nspot: {}\n",
+                "platform: {}\nhostname: {}\nregion: {}\nzone: {}\ninstanceType: {}\ninstanceId: {}\nproviderId: {}\nspot: {}\n",
+instance.platform.name(),
                 instance.private_dns_name,
                 instance.region,
                 instance.zone,
@@ -79,7 +81,7 @@ impl Outputs {
                 instance.spot,
             ),
             Spec::default()
-                .text(1, "aws")
+                .text(1, instance.platform.name())
                 .text(2, &instance.private_dns_name)
                 .text(3, &instance.region)
                 .text(4, &instance.zone)
@@ -154,5 +156,5 @@ impl Outputs {
 
 /// Returns the ID that cloud controller managers give the node.
 pub(crate) fn provider_id(node: &Node) -> String {
-    format!("aws:///{}/{}", node.instance.zone, node.instance.instance_id)
+    match node.instance.platform { Platform::Aws => format!("aws:///{}/{}", node.instance.zone, node.instance.instance_id), Platform::DigitalOcean => format!("digitalocean://{}", node.instance.instance_id), }
 }

@@ -246,6 +246,10 @@ impl Node {
         self.full_hostname().split('.').next().unwrap_or_default().to_owned()
     }
 
+pub(crate) fn etcd_address(&self) -> Ipv4Addr {
+self.instance.address_in(&self.config.as_ref().map(MachineConfig::etcd_subnets).unwrap_or_default())
+}
+
     /// Returns the domain of the hostname.
     pub(crate) fn domain(&self) -> String {
         self.full_hostname().split_once('.').map(|(_, domain)| domain.to_owned()).unwrap_or_default()

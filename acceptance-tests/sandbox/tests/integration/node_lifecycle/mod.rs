@@ -12,7 +12,7 @@ use prost::Message;
 use proto::cosi::resource as cosi;
 use proto::talos::machine::apply_configuration_request::Mode;
 use proto::talos::machine::{self as wire, ApplyConfigurationRequest};
-use sandbox::instance_host::{Instance, InstanceHost, UserData};
+use sandbox::instance_host::{Platform, Instance, InstanceHost, UserData};
 use sandbox::ledger::{Ledger, Matcher, Outcome, Plane};
 use sandbox::nodes::{NodeHost, Timing};
 
@@ -80,6 +80,7 @@ impl Cluster {
 
     fn start_version(&self, number: u8, user_data: &[u8], talos: &str) {
         self.host.started(Instance {
+platform: Platform::Aws,
             instance_id: id(number),
             private_ip: self.address(number),
             public_ip: None,

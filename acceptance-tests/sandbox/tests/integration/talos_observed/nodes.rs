@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use prost::Message;
 use proto::{cosi::resource as cosi, talos::machine};
-use sandbox::instance_host::{Instance, InstanceHost, UserData};
+use sandbox::instance_host::{Platform, Instance, InstanceHost, UserData};
 use sandbox::ledger::Ledger;
 use sandbox::nodes::{NodeHost, Timing};
 use serde_json::Value;
@@ -31,6 +31,7 @@ pub(crate) struct Nodes {
 
 fn instance(name: &str, address: Ipv4Addr, user_data: &str) -> Instance {
     Instance {
+platform: Platform::Aws,
         instance_id: format!("i-{name}"),
         private_ip: address,
         public_ip: None,

@@ -77,6 +77,7 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
         api_address: balancer.as_ref().and_then(|b| b.dns_name()).unwrap_or_default().to_owned(),
         internal_api_address: None,
         talos_api_address: None,
+        node_cidr: None,
         api_target_group_ids: existing.iter().filter_map(|group| group.target_group_arn()).map(str::to_owned).collect(),
         kubernetes_api_allowed_cidrs: api
             .map(|group| security_group::allowed_cidrs(group, KUBERNETES_API_PORT))

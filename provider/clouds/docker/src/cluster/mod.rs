@@ -98,6 +98,7 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
         api_address: api.and_then(|container| host_port(container, KUBERNETES_API_PORT)).unwrap_or_default(),
         internal_api_address: api.and_then(network_bindings::address).map(|address| address.to_string()),
         talos_api_address: api.and_then(|container| host_port(container, TALOS_API_PORT)),
+        node_cidr: None,
         api_target_group_ids: api.map(|container| container.name.clone()).into_iter().collect(),
         kubernetes_api_allowed_cidrs: vec![ANYWHERE],
         talos_api_allowed_cidrs: vec![ANYWHERE],

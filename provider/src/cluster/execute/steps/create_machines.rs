@@ -121,8 +121,8 @@ async fn create_machine(cx: &Context<'_>, spec: MachineSpec, config: MachineConf
 pub(crate) async fn start_machine(cx: &Context<'_>, node: ObservedNode<'_>, trust: Trust) -> Result<(), Diagnostics> {
     let (run, name) = (cx.run, node.name());
     cx.report("Starting");
-    // It keeps its disk, so it needs no image with extensions.
-    let image_id = run.image(&node.machine.machine_type, None).await?;
+    // It keeps its disk, so no image is uploaded for it.
+    let image_id = match run.spec.cloud().descriptor().imported_schematic() { Some(_) => node.machine.image_id.clone(), None => run.image(&node.machine.machine_type, None).await?, };
     let boot = Boot { node: &cx.desired(&node.state.node)?, zone: &node.machine.zone, image_id, trust };
     // The cloud starts the existing machine of this name, other than the one in `replaces`.
     let other = cx.observed.machines.iter().find(|other| other.name() == name && other.id != node.machine.id);

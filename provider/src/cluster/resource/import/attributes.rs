@@ -100,6 +100,7 @@ pub(super) async fn read(
         drift: Value::Known(Vec::new()),
         endpoint: endpoint.into(),
         internal_endpoint: Value::Null,
+node_cidr: Value::Null,
         talos_endpoint: Value::Null,
         oidc_provider_arn: Value::Null,
         oidc_documents: Value::Null,

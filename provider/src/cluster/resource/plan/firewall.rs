@@ -24,6 +24,7 @@ pub(super) async fn check_firewall(
     let cloud = cloud_region.provider_type;
     let lists = (allowed_cidrs(&plan.kubernetes_api_allowed_cidrs), allowed_cidrs(&plan.talos_api_allowed_cidrs));
     let (Some(kubernetes), Some(talos)) = lists else { return };
+    errors.extend(firewall::check_same_cidrs(cloud, &kubernetes, &talos).err());
     let existing = prior.and_then(|prior| prior.nodes.known());
     let deleted = existing.map_or(0, |nodes| nodes.keys().filter(|name| !planned.contains_key(*name)).count());
     if !is_private && let Err(error) = firewall::check_nodes(cloud, &kubernetes, planned.len(), deleted) {

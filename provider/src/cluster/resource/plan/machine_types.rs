@@ -66,6 +66,8 @@ pub(super) async fn check_machine_types(
     let required_memory = planned.values().filter_map(type_of).map(|machine_type| machine_type.memory_mib).sum();
     check_shared_memory(cx, connection, required_memory).await?;
     let (Some(version), false) = (plan.canonical_talos_version(), plan.image.is_unknown()) else { return Ok(()) };
+    // The apply imports the image.
+if plan.image.is_null() && cloud.descriptor().imported_schematic().is_some() { return Ok(()); }
     for architecture in architectures {
         match connection.cloud.image(&version, architecture, plan.image.as_str()).await {
             Ok(image) => errors.extend(unbootable(&image, architecture, &without_uefi)),

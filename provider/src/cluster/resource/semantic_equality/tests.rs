@@ -113,6 +113,7 @@ fn configured() -> ClusterModel {
         drift: Value::Known(Vec::new()),
         endpoint: "https://api.example.com:6443".into(),
         internal_endpoint: Value::Null,
+node_cidr: Value::Null,
         talos_endpoint: Value::Null,
         nodes: Value::Known([("control-plane-0", "a"), ("general-0", "a"), ("general-1", "b")].map(node).into()),
         kubeconfig: Value::Null,

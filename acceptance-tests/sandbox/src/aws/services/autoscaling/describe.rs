@@ -9,7 +9,7 @@ use crate::aws::state::auto_scaling_groups::{Group, invalid};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::AwsError;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 fn list(name: &str, members: impl IntoIterator<Item = Element>) -> Element {
     members.into_iter().fold(Element::new(name), Element::node)

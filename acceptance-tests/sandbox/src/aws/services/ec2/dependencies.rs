@@ -7,7 +7,7 @@ use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::AwsError;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 fn violation(message: impl Into<String>) -> AwsError {
     AwsError::new("DependencyViolation", message)

@@ -5,7 +5,7 @@ use crate::aws::state::images::{Image, ROOT_DEVICE, find};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// `DescribeImages`.
 pub(crate) fn describe(cloud: &Cloud, request: &Request) -> Result<Response, AwsError> {

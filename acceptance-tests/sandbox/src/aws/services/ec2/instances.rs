@@ -11,7 +11,7 @@ use crate::aws::state::images::ROOT_DEVICE;
 use crate::aws::state::instances::{Instance, Phase};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 use crate::instance_host;
 
 /// How long to wait for the instance host to stop a node.

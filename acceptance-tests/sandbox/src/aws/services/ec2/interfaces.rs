@@ -7,7 +7,7 @@ use crate::aws::state::load_balancers::Interfaces;
 use crate::aws::wire::request::{Request, digest};
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// `DescribeNetworkInterfaces`.
 pub(crate) async fn describe(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {

@@ -13,7 +13,7 @@ use crate::aws::state::launch_templates::{LaunchTemplate, Version};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// The actions of this module.
 pub(crate) const ACTIONS: &[&str] = &[

@@ -13,7 +13,7 @@ use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 use crate::ledger::Ticket;
 
 /// Maximum number of gateways in a zone that are pending, available or being deleted (VPC user guide, "Amazon VPC quotas").

@@ -9,7 +9,7 @@ use crate::aws::state::images::{Image, OwnImage, ROOT_DEVICE};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 use crate::ledger::Ticket;
 
 /// Time from the registration until the image is `available`.

@@ -9,7 +9,7 @@ use crate::aws::cloud::Cloud;
 use crate::aws::state::instances::Phase;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// `StopInstances`: instances are `stopping`, and `stopped` after a delay.
 pub(crate) fn stop(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Result<Response, AwsError> {

@@ -9,7 +9,7 @@ use crate::aws::state::instances::{Association, Phase};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// The parameter that names a profile.
 pub(crate) const NAME: &str = "IamInstanceProfile.Name";

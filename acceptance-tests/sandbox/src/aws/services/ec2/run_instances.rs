@@ -14,7 +14,7 @@ use crate::aws::state::instances::{Association, Instance, Phase};
 use crate::aws::state::{Token, UsedToken};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 use crate::instance_host::{self, UserData};
 use crate::ledger::Ticket;
 
@@ -374,6 +374,7 @@ fn record_instance(
     state.record_created("RunInstances", &id, Instant::now() + cloud.config.timing.visible_after);
     state.instances.insert(id.clone(), instance);
     instance_host::Instance {
+platform: instance_host::Platform::Aws,
         instance_id: id,
         private_ip,
         public_ip,

@@ -5,7 +5,7 @@ use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::AwsError;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Characters that names and descriptions can contain besides letters, digits and spaces.
 const SIGNS: &str = "._-:/()#,@[]+=&;{}!$*";

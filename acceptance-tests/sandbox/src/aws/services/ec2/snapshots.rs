@@ -6,7 +6,7 @@ use crate::aws::state::snapshots::Snapshot;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Whether an object with these tags matches the filters of a request. `value` returns other properties, or `None` if the sandbox
 /// does not know the filter.

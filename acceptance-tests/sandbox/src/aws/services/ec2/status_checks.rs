@@ -6,7 +6,7 @@ use crate::aws::cloud::Cloud;
 use crate::aws::state::instances::Phase;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Filter for the check of the instance, and the one for the check of its host.
 const FILTERS: [&str; 2] = ["instance-status.status", "system-status.status"];

@@ -8,7 +8,7 @@ use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Tags by key.
 pub(crate) type Tags = BTreeMap<String, String>;

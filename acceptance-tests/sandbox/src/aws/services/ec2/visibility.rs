@@ -5,7 +5,7 @@ use std::time::Instant;
 use crate::aws::cloud::Cloud;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// An action that creates a resource, and the path of its ID in the response.
 struct CreateAction {

@@ -7,7 +7,7 @@ use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Returns the endpoints of an account and region, except deleted ones.
 pub(crate) async fn existing(cloud: &Cloud, caller: Caller<'_>) -> Result<Vec<Element>, AwsError> {

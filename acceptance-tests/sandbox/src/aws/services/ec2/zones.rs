@@ -4,7 +4,7 @@ use crate::aws::cloud::{Cloud, caller};
 use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Zones that do not support new load balancers, by their names in moto. AWS calls them constrained.
 const CONSTRAINED: [&str; 1] = ["us-east-1e"];

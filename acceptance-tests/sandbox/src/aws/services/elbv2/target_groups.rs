@@ -11,7 +11,7 @@ use crate::aws::state::target_groups::TargetGroup;
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 use crate::ledger::Ticket;
 
 const ATTRIBUTES: &[&str] = &[

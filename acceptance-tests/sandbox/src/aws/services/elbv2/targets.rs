@@ -12,7 +12,7 @@ use crate::aws::state::load_balancers::LoadBalancer;
 use crate::aws::state::target_groups::{Target, TargetGroup, TargetState};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Default quota of targets for a load balancer with cross-zone load balancing. A target counts once for each target group
 /// (Network Load Balancer user guide, "Quotas").

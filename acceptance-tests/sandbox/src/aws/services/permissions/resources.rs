@@ -11,7 +11,7 @@ use crate::aws::moto::arns::to_moto_arn;
 use crate::aws::moto::{Caller, ELBV2_VERSION, IAM_VERSION};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::{Request, Service};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// The types of EC2's resources, by the start of their IDs.
 const EC2_TYPES: [(&str, &str); 13] = [

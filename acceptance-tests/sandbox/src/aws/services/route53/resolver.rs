@@ -17,7 +17,7 @@ use crate::aws::cloud::Cloud;
 use crate::aws::error::Error;
 use crate::aws::moto::Caller;
 use crate::aws::state::target_groups::TargetState;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Timeout of a health check. Route 53 allows four seconds to connect and two to respond.
 const LIMIT: Duration = Duration::from_secs(2);

@@ -7,7 +7,7 @@ use crate::aws::cloud::{Cloud, caller};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::AwsError;
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// Object ownership that disables ACLs.
 const ENFORCED: &str = "BucketOwnerEnforced";

@@ -10,7 +10,7 @@ use crate::aws::moto::Caller;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 /// The settings in a `PublicAccessBlockConfiguration`.
 pub(super) const SETTINGS: [&str; 4] = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];

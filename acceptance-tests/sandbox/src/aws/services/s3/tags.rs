@@ -10,7 +10,7 @@ use crate::aws::moto::Caller;
 use crate::aws::wire::parameters::decode_path;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::aws::wire::xml::Element;
+use crate::xml::Element;
 
 const MAX_TAGS: usize = 50;
 

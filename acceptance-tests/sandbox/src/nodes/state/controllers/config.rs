@@ -95,9 +95,9 @@ impl Outputs {
                     "name: {}\nadvertisedAddresses:\n    - {}\nlistenPeerAddresses:\n    - 0.0.0.0\nlistenClientAddresses:\n    - 0.0.0.0\n\
                      extraArgs: {{}}\n",
                     node.hostname(),
-                    node.instance.private_ip
+node.etcd_address()
                 ),
-                Spec::default().text(1, &node.hostname()).address(2, node.instance.private_ip),
+                Spec::default().text(1, &node.hostname()).address(2, node.etcd_address()),
             );
         }
     }

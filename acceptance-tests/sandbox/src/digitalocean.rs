@@ -1,0 +1,133 @@
+//! A simulated DigitalOcean: its API and Spaces.
+//!
+//! Comments name the source of a behavior: "API" is digitalocean/openapi, "TFD" is digitalocean/terraform-provider-digitalocean,
+//! and "docs" is the product documentation. There are no recordings, so the texts of most errors are assumed. Where the sources
+//! are silent, the simulator does what is harder for a client: names can repeat, and lists lag.
+//!
+//! | layer | content |
+//! | --- | --- |
+//! | [`Sandbox`] | starts the cloud and its nodes, and lets tests inspect and change it |
+//! | [`server`] | receives a request, records it in the ledger, and checks it against the [`contract`] |
+//! | [`api`], [`spaces`], [`traffic`] | the behavior |
+//! | [`state`] | the objects |
+
+mod api;
+mod contract;
+mod server;
+mod spaces;
+mod state;
+mod traffic;
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use ipnet::Ipv4Net;
+use serde_json::Value as Json;
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use self::contract::Contract;
+pub use self::state::Config;
+use self::state::{Bucket, Shared, State, TEAM, text};
+use crate::aws::Object;
+use crate::image_factory::ImageFactory;
+use crate::image_factory::disk::DiskImageSize;
+use crate::instance_host::{InstanceHost, NoHost};
+use crate::ledger::Ledger;
+use crate::nodes::{NodeHost, Timing};
+use crate::sandbox::{Error, Number};
+
+/// A running sandbox. Stops when dropped.
+pub struct Sandbox {
+    state: Shared,
+    ledger: Ledger,
+    nodes: NodeHost,
+    image_factory: ImageFactory,
+    address: SocketAddr,
+    _stop: [DropGuard; 2],
+    number: Number,
+}
+
+impl Sandbox {
+    /// Starts the cloud. If `INFERADB_SCHEMA_DIR` has `digitalocean/openapi.json`, it checks every call against that.
+    pub async fn start(config: Config) -> Result<Self, Error> {
+        let (ledger, number) = (Ledger::new(), Number::reserve(None)?);
+        let nodes = NodeHost::new(ledger.clone(), Timing::default());
+        let image_factory = ImageFactory::start(nodes.schematics(), DiskImageSize::Small, ledger.clone()).await.map_err(Error::ImageFactory)?;
+        let host: Arc<dyn InstanceHost> = if config.runs_nodes { Arc::new(nodes.clone()) } else { Arc::new(NoHost) };
+        let state = Shared::new(State::new(config, host, nodes.schematics(), number.load_balancers()));
+        let contract = Contract::from_env().map_err(Error::DigitalOcean)?;
+        let (address, server) = server::start(state.clone(), ledger.clone(), contract).await.map_err(Error::DigitalOcean)?;
+        let stop = CancellationToken::new();
+        tokio::spawn(stop.clone().run_until_cancelled_owned(traffic::run(state.clone())));
+        Ok(Self { state, ledger, nodes, image_factory, address, _stop: [server, stop.drop_guard()], number })
+    }
+
+    /// Returns the ledger. The service `digitalocean` has actions such as `GET /v2/vpcs`, and `spaces` has those of S3.
+    pub fn ledger(&self) -> &Ledger {
+        &self.ledger
+    }
+
+    /// Returns the nodes.
+    pub fn nodes(&self) -> &NodeHost {
+        &self.nodes
+    }
+
+    /// Returns the host for the provider's `image_factory`.
+    pub fn image_factory(&self) -> String {
+        self.image_factory.host()
+    }
+
+    /// Returns the network that must contain all VPCs with nodes. This computer answers its addresses.
+    pub fn vpc_cidr(&self) -> Ipv4Net {
+        self.number.network()
+    }
+
+    /// Returns environment variables that make providers use this sandbox.
+    pub fn env(&self) -> Vec<(String, String)> {
+        let variables = [
+            ("DIGITALOCEAN_API_URL", format!("http://{}", self.address)),
+            ("DIGITALOCEAN_TOKEN", server::TOKEN.to_owned()),
+            ("SPACES_ENDPOINT_URL", format!("http://{}/spaces/{{{{.Region}}}}", self.address)),
+            ("SPACES_ACCESS_KEY_ID", spaces::signature::KEY_ID.to_owned()),
+            ("SPACES_SECRET_ACCESS_KEY", spaces::signature::SECRET.to_owned()),
+        ];
+        variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    }
+
+    /// Returns the team's objects. Excludes the VPCs `default-REGION`, because a region's last VPC cannot be deleted.
+    pub fn inventory(&self) -> Vec<Object> {
+        let state = self.state.lock();
+        let object = |kind: &str, id: &str, name: &str| Object { kind: kind.replace('_', "-"), id: id.to_owned(), name: name.to_owned(), tags: BTreeMap::new(), region: String::new(), account: TEAM.to_owned() };
+        let is_default = |json: &Json| json["default"] == true && text(&json["name"]).starts_with("default-");
+        let objects = state.objects.iter().filter(|(_, json)| !is_default(json));
+        let objects = objects.map(|((kind, id), json)| object(kind, id, text(&json["name"])));
+        objects.chain(state.buckets.iter().filter(|(_, bucket)| !bucket.is_foreign).map(|(name, _)| object("bucket", name, name))).collect()
+    }
+
+    /// Calls the API without the ledger, for out-of-band changes, which are complete at once. The error is the API's message.
+    pub fn call(&self, method: &str, path: &str, body: &Json) -> Result<Json, String> {
+        let (route, ids) = api::route(method, path).ok_or_else(|| format!("the sandbox has no `{method} {path}`"))?;
+        let request = api::Request { ids, query: &BTreeMap::new(), body };
+        let mut state = self.state.lock();
+let change_time = std::mem::take(&mut state.config.change_time);
+let result = route.execute(&mut state, &request);
+state.config.change_time = change_time;
+result.map_err(|refusal| refusal.message)
+    }
+
+    /// Changes the behavior of the running cloud.
+    pub fn configure(&self, change: impl FnOnce(&mut Config)) {
+        change(&mut self.state.lock().config);
+    }
+
+    /// Creates or replaces a bucket in `nyc3`. That of another team allows every request.
+    pub fn put_bucket(&self, name: &str, is_foreign: bool) {
+        self.state.lock().buckets.insert(name.to_owned(), Bucket { region: "nyc3".to_owned(), is_foreign, ..Bucket::default() });
+    }
+
+    /// Returns the requests and responses that the contract does not allow.
+    pub fn violations(&self) -> Vec<String> {
+        self.state.lock().violations.clone()
+    }
+}

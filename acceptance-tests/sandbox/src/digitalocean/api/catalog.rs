@@ -1,0 +1,43 @@
+//! The account, regions and sizes.
+
+use serde_json::{Value as Json, json};
+
+use crate::digitalocean::state::{Refusal, State, TEAM, require, text};
+
+const REGIONS: [&str; 5] = ["fra1", "lon1", "nyc1", "nyc3", "sfo3"];
+
+pub(super) fn account(state: &State) -> Json {
+    json!({
+        "uuid": "b6fr89dbf6d9156cace5f3c78dc9851d957381ef",
+        "team": { "uuid": TEAM, "name": "Sandbox" },
+        "droplet_limit": state.config.droplet_limit.unwrap_or(10_000),
+        "floating_ip_limit": 3,
+        "email": "sandbox@example.com",
+        "email_verified": true,
+        "status": "active",
+        "status_message": "",
+    })
+}
+
+pub(super) fn region(slug: &Json) -> Result<Json, Refusal> {
+    require(REGIONS.contains(&text(slug)), "Region is not available")?;
+    Ok(json!({ "slug": slug, "name": slug, "features": ["metadata"], "available": true, "sizes": [] }))
+}
+
+pub(super) fn sizes() -> Vec<Json> {
+    let size = |vcpus: u32| {
+        json!({
+            "slug": format!("s-{vcpus}vcpu-{}gb", 2 * vcpus),
+            "vcpus": vcpus,
+            "memory": 2048 * vcpus,
+            "disk": 40 * vcpus,
+            "transfer": 4,
+            "price_monthly": 12 * vcpus,
+            "price_hourly": f64::from(12 * vcpus) / 672.0,
+            "regions": REGIONS,
+            "available": true,
+            "description": "Basic",
+        })
+    };
+    [2, 4, 8].map(size).into()
+}

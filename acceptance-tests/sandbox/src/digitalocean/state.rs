@@ -1,0 +1,201 @@
+//! The objects of the cloud, and the changes that are under way.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use serde_json::Value as Json;
+
+use crate::image_factory::schematics::Schematics;
+use crate::instance_host::InstanceHost;
+
+pub(super) const TEAM: &str = "5df3e300-4a17-4e24-ab7c-20ca6c9fc25b";
+
+/// Behavior of the cloud. Everything is faster than on DigitalOcean.
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// Whether Droplets run Talos nodes.
+    pub runs_nodes: bool,
+    /// How long it takes to create, change or delete an object.
+    pub change_time: Duration,
+    /// How long lists leave out a new object.
+    pub listing_delay: Duration,
+    /// Maximum number of objects on a page.
+    pub page_size: usize,
+    /// Maximum number of calls in a time. DigitalOcean allows 250 a minute (API).
+    pub rate_limit: (usize, Duration),
+    /// Maximum number of Droplets.
+    pub droplet_limit: Option<usize>,
+    /// A kind whose creation is accepted and then fails: `droplet`, `image` or `load_balancer`.
+    pub failing_kind: Option<&'static str>,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self { runs_nodes: true, change_time: Duration::from_millis(100), listing_delay: Duration::from_millis(30), page_size: 200, rate_limit: (250, Duration::from_secs(2)), droplet_limit: None, failing_kind: None }
+    }
+}
+
+/// An error response.
+#[derive(Debug)]
+pub(super) struct Refusal {
+    pub(super) status: u16,
+    pub(super) code: String,
+    pub(super) message: String,
+}
+
+impl Refusal {
+    pub(super) fn new(status: u16, code: &str, message: &str) -> Self {
+        Self { status, code: code.to_owned(), message: message.to_owned() }
+    }
+
+    pub(super) fn not_found() -> Self {
+        Self::new(404, "not_found", "The resource you requested could not be found.")
+    }
+
+    pub(super) fn invalid(message: &str) -> Self {
+        Self::new(422, "unprocessable_entity", message)
+    }
+}
+
+/// Refuses a request unless a condition holds.
+pub(super) fn require(condition: bool, message: &str) -> Result<(), Refusal> {
+    if condition { Ok(()) } else { Err(Refusal::invalid(message)) }
+}
+
+#[derive(Default)]
+pub(super) struct Bucket {
+    pub(super) region: String,
+    pub(super) is_foreign: bool,
+    pub(super) is_public: bool,
+    pub(super) is_versioned: bool,
+    pub(super) lifecycle: Option<Bytes>,
+    /// ID and content of each version by key, oldest first. Delete markers have no content.
+    pub(super) objects: BTreeMap<String, Vec<(String, Option<Bytes>)>>,
+    /// Key and parts by the ID of the upload.
+    pub(super) uploads: BTreeMap<String, (String, BTreeMap<String, Bytes>)>,
+}
+
+/// Kind and ID. The kind is the key of such an object in a response.
+pub(super) type Key = (&'static str, String);
+type Change = Box<dyn FnOnce(&mut State) + Send>;
+
+pub(super) struct State {
+    pub(super) config: Config,
+    pub(super) host: Arc<dyn InstanceHost>,
+    pub(super) schematics: Schematics,
+    pub(super) load_balancer_base: Ipv4Addr,
+    /// As the API returns them.
+    pub(super) objects: BTreeMap<Key, Json>,
+    pub(super) unlisted: BTreeSet<Key>,
+    /// Schematic and version of Talos by the ID of an image.
+    pub(super) image_contents: BTreeMap<String, (String, String)>,
+    /// VPCs that still count a deleted member, and until when.
+    pub(super) busy_vpcs: BTreeMap<String, Instant>,
+    pub(super) buckets: BTreeMap<String, Bucket>,
+    pub(super) recent_calls: VecDeque<Instant>,
+    pub(super) violations: Vec<String>,
+    pending: Vec<(Instant, Change)>,
+    last_number: u32,
+}
+
+impl State {
+    pub(super) fn new(config: Config, host: Arc<dyn InstanceHost>, schematics: Schematics, load_balancer_base: Ipv4Addr) -> Self {
+        Self { config, host, schematics, load_balancer_base, objects: BTreeMap::new(), unlisted: BTreeSet::new(), image_contents: BTreeMap::new(), busy_vpcs: BTreeMap::new(), buckets: BTreeMap::new(), recent_calls: VecDeque::new(), violations: Vec::new(), pending: Vec::new(), last_number: 1 }
+    }
+
+    /// Returns a small number that was not used before, for IDs and addresses.
+    pub(super) fn number(&mut self) -> u32 {
+        self.last_number += 1;
+        self.last_number
+    }
+
+    pub(super) fn numeric_id(&mut self) -> u32 {
+        300_000_000 + self.number()
+    }
+
+    pub(super) fn uuid(&mut self) -> String {
+        format!("{:08x}-0000-4000-8000-{:012x}", rand::random::<u32>(), self.number())
+    }
+
+    pub(super) fn all(&self, kind: &'static str) -> impl Iterator<Item = &Json> {
+        self.objects.iter().filter(move |(key, _)| key.0 == kind).map(|(_, object)| object)
+    }
+
+    pub(super) fn get(&self, kind: &'static str, id: &str) -> Option<&Json> {
+        self.objects.get(&(kind, id.to_owned()))
+    }
+
+    pub(super) fn get_mut(&mut self, kind: &'static str, id: &str) -> Result<&mut Json, Refusal> {
+        self.objects.get_mut(&(kind, id.to_owned())).ok_or_else(Refusal::not_found)
+    }
+
+    pub(super) fn insert(&mut self, kind: &'static str, object: Json) -> Json {
+        let key = (kind, id_text(&object["id"]));
+        self.objects.insert(key.clone(), object.clone());
+        self.unlisted.insert(key.clone());
+        self.after(self.config.listing_delay, move |state| state.unlisted.retain(|other| *other != key));
+        object
+    }
+
+    pub(super) fn remove(&mut self, kind: &'static str, id: &str) -> Result<Json, Refusal> {
+        let object = self.objects.remove(&(kind, id.to_owned())).ok_or_else(Refusal::not_found)?;
+        if let Some(vpc) = object["vpc_uuid"].as_str() {
+            self.busy_vpcs.insert(vpc.to_owned(), Instant::now() + self.config.change_time);
+        }
+        Ok(object)
+    }
+
+    pub(super) fn after(&mut self, delay: Duration, change: impl FnOnce(&mut Self) + Send + 'static) {
+        self.pending.push((Instant::now() + delay, Box::new(change)));
+    }
+
+    /// Sets fields of an object when its change is complete.
+    pub(super) fn complete_later(&mut self, kind: &'static str, id: String, fields: Json) {
+        self.after(self.config.change_time, move |state| {
+            if let Ok(object) = state.get_mut(kind, &id) {
+                merge(object, &fields);
+            }
+        });
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct Shared(Arc<Mutex<State>>);
+
+impl Shared {
+    pub(super) fn new(state: State) -> Self {
+        Self(Arc::new(Mutex::new(state)))
+    }
+
+    /// Completes the changes that are due, and returns the state.
+    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
+        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        while let Some(due) = state.pending.iter().position(|(at, _)| *at <= Instant::now()) {
+            let (_, change) = state.pending.remove(due);
+            change(&mut state);
+        }
+        state
+    }
+}
+
+pub(super) fn text(json: &Json) -> &str {
+    json.as_str().unwrap_or_default()
+}
+
+pub(super) fn items(json: &Json) -> &[Json] {
+    json.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Returns an ID, which is a number or a string.
+pub(super) fn id_text(id: &Json) -> String {
+    id.as_str().map_or_else(|| id.to_string(), str::to_owned)
+}
+
+pub(super) fn merge(object: &mut Json, fields: &Json) {
+    for (name, value) in fields.as_object().into_iter().flatten() {
+        object[name] = value.clone();
+    }
+}

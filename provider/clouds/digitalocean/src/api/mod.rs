@@ -1,0 +1,240 @@
+//! Calls to DigitalOcean's API.
+//!
+//! A token has 250 calls a minute and 5,000 an hour. So all reads and waits share one list of each kind of object.
+
+pub(crate) mod types;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use clouds::poll::Poll;
+use clouds::shared_read::SharedRead;
+use clouds::{Error, Result};
+use http::{Method, Request, header};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value as Json;
+use tokio::time::Instant;
+use zeroize::Zeroizing;
+
+use self::types::{Caches, Resource, Size};
+use crate::transport::{self, Failure, Repeat, Transport, if_exists};
+
+/// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
+pub(crate) const CACHED: Duration = Duration::from_secs(5);
+/// Maximum age for reads before a change.
+pub(crate) const FRESH: Duration = Duration::ZERO;
+/// How long lists may leave out an object whose creation got no response.
+pub(crate) const LISTING_DELAY: Duration = Duration::from_secs(10);
+/// Timeout for a change to complete.
+pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_mins(15);
+const LONGEST_PAUSE: Duration = Duration::from_secs(5);
+const PAGE_SIZE: usize = 200;
+const CREATE_ATTEMPTS: u32 = 3;
+
+type Called<T> = std::result::Result<T, Failure>;
+
+#[derive(Clone)]
+pub(crate) struct Api(Arc<Shared>);
+
+struct Shared {
+    transport: Arc<Transport>,
+    url: String,
+    token: Zeroizing<String>,
+    caches: Caches,
+    sizes: SharedRead<Vec<Size>>,
+}
+
+impl Api {
+    pub(crate) fn new(transport: Arc<Transport>, url: &str, token: Zeroizing<String>) -> Result<Self> {
+        transport::endpoint("api_endpoint", url)?;
+        let url = url.trim_end_matches('/').to_owned();
+        Ok(Self(Arc::new(Shared { transport, url, token, caches: Caches::default(), sizes: SharedRead::default() })))
+    }
+
+    async fn send(&self, operation: &'static str, method: Method, path: &str, body: Bytes, repeat: Repeat) -> Called<Json> {
+        let object = format!("`{}`", path.split('?').next().unwrap_or(path));
+        let authorization = Zeroizing::new(format!("Bearer {}", self.0.token.trim()));
+        let request = || {
+            Request::builder()
+                .method(&method)
+                .uri(format!("{}{path}", self.0.url))
+                .header(header::AUTHORIZATION, authorization.as_str())
+                .header(header::CONTENT_TYPE, "application/json")
+                .body(body.clone())
+        };
+        let response = self.0.transport.send(repeat, &request).await;
+        let response = response.map_err(|message| Failure::without_response(operation, &object, message))?;
+        // Callers that need a body notice that it is missing.
+        let mut json: Json = serde_json::from_slice(response.body()).unwrap_or_default();
+        if response.status().is_success() {
+            remove_nulls(&mut json);
+            return Ok(json);
+        }
+        let text = |key: &str| json[key].as_str().map_or_else(|| response.status().to_string(), str::to_owned);
+        Err(Failure { operation, object, status: Some(response.status().as_u16()), code: text("id"), message: text("message") })
+    }
+
+    /// Makes a change that can be repeated.
+    pub(crate) async fn change(&self, operation: &'static str, method: Method, path: &str, body: Option<&Json>) -> Called<Json> {
+        self.send(operation, method, path, body.map(Json::to_string).unwrap_or_default().into(), Repeat::Safe).await
+    }
+
+    /// Returns the object under a key of the response.
+    pub(crate) async fn get<T: DeserializeOwned>(&self, operation: &'static str, path: &str, key: &str) -> Called<T> {
+        parse(operation, &self.send(operation, Method::GET, path, Bytes::new(), Repeat::Safe).await?, key)
+    }
+
+    /// Reads all pages of a list.
+    pub(crate) async fn pages<T: DeserializeOwned>(&self, operation: &'static str, path: &str, query: &str, key: &str) -> Called<Vec<T>> {
+        let mut poll = Poll::new(Duration::from_mins(2), LONGEST_PAUSE);
+        let (mut items, mut page, mut first_total) = (Vec::new(), 1, None);
+        loop {
+            let url = format!("{path}?per_page={PAGE_SIZE}&page={page}{query}");
+            let response = self.send(operation, Method::GET, &url, Bytes::new(), Repeat::Safe).await?;
+            let total = response["meta"]["total"].as_u64();
+            // Pages are offsets. After a deletion, the next one would skip an object, which would then look lost.
+            if *first_total.get_or_insert(total) != total {
+                if !poll.pause().await {
+                    return Err(Failure::without_response(operation, &format!("`{path}`"), "the list keeps changing".to_owned()));
+                }
+                (items, page, first_total) = (Vec::new(), 1, None);
+                continue;
+            }
+            if total != Some(0) {
+                items.extend(parse::<Vec<T>>(operation, &response, key)?);
+            }
+            if !response["links"]["pages"]["next"].is_string() {
+                return Ok(items);
+            }
+            page += 1;
+        }
+    }
+
+    pub(crate) async fn sizes(&self) -> Result<Arc<Vec<Size>>> {
+        let api = self.clone();
+        self.0.sizes.get(Duration::MAX, || async move { Ok(api.pages("sizes:read", "/v2/sizes", "", "sizes").await?) }).await
+    }
+
+    /// Lists all objects of a kind, in all regions.
+    pub(crate) async fn list<T: Resource>(&self, max_age: Duration) -> Result<Arc<Vec<T>>> {
+        let api = self.clone();
+        let read = || async move { Ok(api.pages(T::READ, T::PATH, T::QUERY, &format!("{}s", T::KEY)).await?) };
+        T::cache(&self.0.caches).get(max_age, read).await
+    }
+
+    pub(crate) async fn filter<T: Resource>(&self, max_age: Duration, is_wanted: impl Fn(&T) -> bool) -> Result<Vec<T>> {
+        Ok(self.list::<T>(max_age).await?.iter().filter(|object| is_wanted(object)).cloned().collect())
+    }
+
+    pub(crate) async fn find<T: Resource>(&self, max_age: Duration, is_wanted: impl Fn(&T) -> bool) -> Result<Option<T>> {
+        Ok(self.filter(max_age, is_wanted).await?.into_iter().next())
+    }
+
+    /// Lists objects until `check` returns a value. Returns `None` after the timeout.
+    pub(crate) async fn watch<T: Resource, R>(&self, timeout: Duration, check: impl Fn(&[T]) -> Option<R>) -> Result<Option<R>> {
+        let (started, mut poll) = (Instant::now(), Poll::new(timeout, LONGEST_PAUSE));
+        T::cache(&self.0.caches).invalidate();
+        loop {
+            let result = check(&self.list::<T>((started.elapsed() / 4).min(LONGEST_PAUSE)).await?);
+            if result.is_some() || !poll.pause().await {
+                return Ok(result);
+            }
+        }
+    }
+
+    /// Waits until the list has this object in a state.
+    pub(crate) async fn wait<T: Resource>(&self, object: &T, awaited: &'static str, is_done: impl Fn(&T) -> bool) -> Result<T> {
+        let path = object.path();
+        let done = self.watch(CHANGE_TIMEOUT, |all: &[T]| all.iter().find(|one| one.path() == path && is_done(one)).cloned());
+        done.await?.ok_or_else(|| timeout(object, awaited))
+    }
+
+    /// Starts to create an object. `is_same` recognizes it.
+    ///
+    /// The API has no idempotency tokens, and most names can repeat. So a request without a response is repeated only if no such
+    /// object appears, and one that appears even later is deleted.
+    pub(crate) async fn create<T: Resource>(&self, name: &str, body: &impl Serialize, is_same: impl Fn(&T) -> bool) -> Result<T> {
+        let object = describe::<T>(name);
+        let body = serde_json::to_vec(body).map_err(|error| Failure::without_response(T::CREATE, &object, error.to_string()))?;
+        let body = Bytes::from_owner(Zeroizing::new(body));
+        let mut attempts = 1;
+        let created: T = loop {
+            let response = self.send(T::CREATE, Method::POST, T::PATH, body.clone(), Repeat::Unsafe).await;
+            let failure = match response.and_then(|response| parse(T::CREATE, &response, T::KEY)) {
+                Ok(created) => break created,
+                Err(failure) => failure,
+            };
+            if failure.is_ambiguous() && let Some(created) = self.watch(LISTING_DELAY, |all: &[T]| all.iter().find(|one| is_same(one)).cloned()).await? {
+                break created;
+            }
+            if !failure.is_ambiguous() || attempts == CREATE_ATTEMPTS {
+                return Err(Failure { object, ..failure }.into());
+            }
+            attempts += 1;
+        };
+        T::cache(&self.0.caches).invalidate();
+        if attempts > 1 {
+            self.delete_all(|other: &T| is_same(other) && other.path() != created.path()).await?;
+        }
+        Ok(created)
+    }
+
+    /// Changes an object. The caller waits until the list shows the change.
+    pub(crate) async fn update<T: Resource>(&self, method: Method, object: &T, body: &Json) -> Result<()> {
+        let changed = self.change(T::UPDATE, method, &object.path(), Some(body)).await;
+        changed.map(drop).map_err(|failure| Failure { object: describe::<T>(object.name()), ..failure }.into())
+    }
+
+    /// Deletes the objects that meet a condition, and waits until they are no longer listed.
+    pub(crate) async fn delete_all<T: Resource>(&self, is_wanted: impl Fn(&T) -> bool) -> Result<()> {
+        let objects = self.filter(FRESH, is_wanted).await?;
+        let Some(first) = objects.first() else { return Ok(()) };
+        for object in &objects {
+            self.delete(object).await?;
+        }
+        let paths: Vec<String> = objects.iter().map(Resource::path).collect();
+        let gone = self.watch(CHANGE_TIMEOUT, |all: &[T]| all.iter().all(|one| !paths.contains(&one.path())).then_some(()));
+        gone.await?.ok_or_else(|| timeout(first, "deleted"))
+    }
+
+    /// Starts to delete an object. Retries while it is busy, like a Droplet that is being created.
+    pub(crate) async fn delete<T: Resource>(&self, object: &T) -> Called<()> {
+        let mut poll = Poll::new(Duration::from_mins(5), LONGEST_PAUSE);
+        loop {
+            let Err(failure) = if_exists(self.change(T::DELETE, Method::DELETE, &object.path(), None).await) else {
+                T::cache(&self.0.caches).invalidate();
+                return Ok(());
+            };
+            if failure.status != Some(422) || !poll.pause().await {
+                return Err(Failure { object: describe::<T>(object.name()), ..failure });
+            }
+        }
+    }
+}
+
+fn describe<T: Resource>(name: &str) -> String {
+    format!("{} `{name}`", T::KEY.replace('_', " "))
+}
+
+fn timeout<T: Resource>(object: &T, awaited: &'static str) -> Error {
+    Error::Timeout { object: describe::<T>(object.name()), awaited, seconds: CHANGE_TIMEOUT.as_secs() }
+}
+
+/// Returns the value under a key of a response.
+pub(crate) fn parse<T: DeserializeOwned>(operation: &'static str, response: &Json, key: &str) -> Called<T> {
+    T::deserialize(&response[key]).map_err(|error| Failure::without_response(operation, &format!("`{key}`"), error.to_string()))
+}
+
+/// The API sends null for some empty lists and strings.
+fn remove_nulls(json: &mut Json) {
+    match json {
+        Json::Object(fields) => {
+            fields.retain(|_, value| !value.is_null());
+            fields.values_mut().for_each(remove_nulls);
+        }
+        Json::Array(items) => items.iter_mut().for_each(remove_nulls),
+        _ => {}
+    }
+}

@@ -1,0 +1,58 @@
+//! DigitalOcean as a cloud.
+//!
+//! A region is a VPC, an ingress load balancer, and a private bucket for [`records`]. A cluster is a record, a firewall, an API
+//! load balancer, imported images and Droplets. A backup store is a record and a bucket.
+//!
+//! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They use, from top to bottom: [`anchors`], [`records`],
+//! [`api`] and [`spaces`], and [`transport`].
+
+mod anchors;
+mod api;
+mod backup;
+mod client;
+mod cluster;
+mod images;
+mod load_balancer;
+mod machines;
+mod naming;
+mod records;
+mod region;
+mod spaces;
+mod tags;
+mod transport;
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use clouds::digitalocean::DigitalOceanSettings;
+use clouds::{Cloud, CloudRegion, Result};
+
+use self::api::types::Account;
+use self::client::DigitalOcean;
+
+/// Returns a client for a region. Its first call connects.
+///
+/// # Errors
+///
+/// If credentials are missing, or a setting is invalid.
+pub fn connect(region: &str, settings: DigitalOceanSettings) -> Result<Arc<dyn Cloud>> {
+    Ok(Arc::new(DigitalOcean::new(region, settings)?))
+}
+
+#[async_trait]
+impl Cloud for DigitalOcean {
+    fn cloud_region(&self) -> &CloudRegion {
+        &self.cloud_region
+    }
+
+    /// Returns the UUID of the team, which is the same for all its members.
+    async fn account(&self) -> Result<String> {
+        let account: Account = self.api.get("account:read", "/v2/account", "account").await?;
+        Ok(account.team.map_or(account.uuid, |team| team.uuid))
+    }
+}
+
+impl clouds::GroupApi for DigitalOcean {}
+impl clouds::IntegrationApi for DigitalOcean {}
+impl clouds::SecretApi for DigitalOcean {}
+impl clouds::TokenIssuerApi for DigitalOcean {}

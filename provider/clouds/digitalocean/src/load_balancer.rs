@@ -1,0 +1,167 @@
+//! Load balancers. Their targets are the Droplets with a tag, so several clusters can share one without changing it.
+
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use clouds::{Error, Result};
+use http::Method;
+use ipnet::Ipv4Net;
+use serde_json::{Value as Json, json};
+
+use crate::api::types::{AccessLists, ForwardingRule, HealthCheck, LoadBalancer, Resource, Vpc};
+use crate::api::{Api, FRESH};
+use crate::{naming, tags};
+
+const CHECK_INTERVAL_SECONDS: u64 = 3;
+const THRESHOLD: u64 = 2;
+/// When a target that accepts connections has passed its health checks.
+pub(crate) const TIME_TO_HEALTHY: Duration = Duration::from_secs(CHECK_INTERVAL_SECONDS * THRESHOLD + 1);
+const EVERYONE: &str = "cidr:0.0.0.0/0";
+
+/// The load balancer of a region or of a cluster, which need not exist.
+pub(crate) struct Balancer<'a> {
+    vpc: &'a Vpc,
+    anchor_id: &'a str,
+    purpose: &'static str,
+    /// Its own port, and that of the targets. There is one health check, for the first.
+    pub(crate) ports: [(u16, u16); 2],
+}
+
+impl<'a> Balancer<'a> {
+    pub(crate) fn ingress(vpc: &'a Vpc) -> Self {
+        Self { vpc, anchor_id: &vpc.id, purpose: "ingress", ports: [(443, 30443), (80, 30080)] }
+    }
+
+    pub(crate) fn api(vpc: &'a Vpc, cluster_id: &'a str) -> Self {
+        Self { vpc, anchor_id: cluster_id, purpose: "api", ports: [(6443, 6443), (50000, 50000)] }
+    }
+
+    fn name(&self) -> String {
+        format!("{}-{}", naming::object(self.anchor_id), self.purpose)
+    }
+
+    pub(crate) fn target_tag(&self) -> String {
+        format!("{}:{}", naming::tag(self.anchor_id), self.purpose)
+    }
+
+    /// Either the name or the tag is enough, so that a change of one does not cost the address.
+    fn is(&self, existing: &LoadBalancer) -> bool {
+        existing.vpc_uuid == self.vpc.id && (existing.name == self.name() || (existing.tag == self.target_tag() && self.has_rules(existing)))
+    }
+
+    pub(crate) async fn find(&self, api: &Api, max_age: Duration) -> Result<Option<LoadBalancer>> {
+        let mut existing = api.filter(max_age, |existing| self.is(existing)).await?;
+        if existing.len() > 1 {
+            let ids: Vec<String> = existing.iter().map(|one| format!("`{}` ({})", one.id, one.ip)).collect();
+            let message = format!("there are {}. Delete those whose address is not in the state", clouds::list(&ids));
+            return Err(Error::Conflict { object: format!("load balancer `{}`", self.name()), message });
+        }
+        Ok(existing.pop())
+    }
+
+    fn rules(&self) -> [ForwardingRule; 2] {
+        self.ports.map(|(entry_port, target_port)| ForwardingRule { entry_protocol: "tcp".to_owned(), entry_port, target_protocol: "tcp".to_owned(), target_port })
+    }
+
+    fn has_rules(&self, existing: &LoadBalancer) -> bool {
+        existing.forwarding_rules.len() == self.ports.len() && self.rules().iter().all(|rule| existing.forwarding_rules.contains(rule))
+    }
+
+    fn health_check(&self) -> HealthCheck {
+        HealthCheck { protocol: "tcp".to_owned(), port: self.ports[0].1, check_interval_seconds: CHECK_INTERVAL_SECONDS, response_timeout_seconds: CHECK_INTERVAL_SECONDS, healthy_threshold: THRESHOLD, unhealthy_threshold: THRESHOLD }
+    }
+
+    /// Returns whether it has the settings that no attribute changes.
+    pub(crate) fn is_intact(&self, existing: &LoadBalancer) -> bool {
+        existing.name == self.name() && existing.tag == self.target_tag() && self.has_rules(existing) && existing.health_check == self.health_check() && !existing.enable_proxy_protocol && existing.firewall.deny.iter().all(|entry| entry == EVERYONE)
+    }
+
+    fn body(&self, lists: &AccessLists) -> Json {
+        json!({
+            "name": self.name(),
+            "region": self.vpc.region,
+            "vpc_uuid": self.vpc.id,
+            // `REGIONAL_NETWORK` cannot map ports, and needs a route on the nodes that Talos does not add.
+            "type": "REGIONAL",
+            "tag": self.target_tag(),
+            "forwarding_rules": self.rules(),
+            "health_check": self.health_check(),
+            "firewall": lists,
+        })
+    }
+
+    /// Creates or updates it, and waits until it is active.
+    pub(crate) async fn apply(&self, api: &Api, lists: &AccessLists) -> Result<LoadBalancer> {
+        let mut existing = if let Some(existing) = self.find(api, FRESH).await? {
+            existing
+        } else {
+            tags::ensure(api, &self.target_tag()).await?;
+            api.create(&self.name(), &self.body(lists), |other| self.is(other)).await?
+        };
+        if !is_active(&existing) {
+            existing = self.wait(api, &existing, |_| true).await?;
+        }
+        let is_current = |existing: &LoadBalancer| self.is_intact(existing) && existing.firewall == *lists;
+        if is_current(&existing) {
+            return Ok(existing);
+        }
+        // An update resets what it leaves out.
+        let mut body = self.body(lists);
+        if existing.size_unit > 0 {
+            body["size_unit"] = existing.size_unit.into();
+        }
+        if !existing.project_id.is_empty() {
+            body["project_id"] = existing.project_id.as_str().into();
+        }
+        tags::ensure(api, &self.target_tag()).await?;
+        api.update(Method::PUT, &existing, &body).await?;
+        self.wait(api, &existing, is_current).await
+    }
+
+    async fn wait(&self, api: &Api, existing: &LoadBalancer, is_done: impl Fn(&LoadBalancer) -> bool) -> Result<LoadBalancer> {
+        let current = api.wait(existing, "active", |current| current.status == "errored" || (is_active(current) && is_done(current))).await?;
+        if is_active(&current) {
+            return Ok(current);
+        }
+        // Clients may use the address of one that has worked before.
+        let next_step = if current.ip.is_empty() {
+            self.delete(api).await?;
+            "It was deleted. Apply again"
+        } else {
+            "Ask DigitalOcean's support to repair it, or delete it to get one with another address"
+        };
+        Err(Error::Failed { operation: LoadBalancer::CREATE, object: format!("load balancer `{}`", current.name), message: format!("its status is `errored`. {next_step}") })
+    }
+
+    pub(crate) async fn delete(&self, api: &Api) -> Result<()> {
+        api.delete_all(|existing| self.is(existing)).await
+    }
+}
+
+fn is_active(existing: &LoadBalancer) -> bool {
+    existing.status == "active" && !existing.ip.is_empty()
+}
+
+impl AccessLists {
+    /// Allows the user's CIDR blocks and the addresses of nodes. An empty allow list would allow everyone.
+    pub(crate) fn allowing(cidrs: &[Ipv4Net], nodes: &[Ipv4Addr]) -> Self {
+        let mut lists = Self::default();
+        if cidrs != [Ipv4Net::default()] {
+            lists.allow.extend(cidrs.iter().map(|cidr| format!("cidr:{cidr}")));
+            lists.allow.extend(nodes.iter().map(|address| format!("ip:{address}")));
+            lists.deny.extend(lists.allow.is_empty().then(|| EVERYONE.to_owned()));
+        }
+        lists
+    }
+
+    /// Returns the allowed CIDR blocks, sorted.
+    pub(crate) fn cidrs(&self) -> Vec<Ipv4Net> {
+        if self.deny.contains(EVERYONE) {
+            return Vec::new();
+        }
+        let mut cidrs: Vec<Ipv4Net> = self.allow.iter().filter_map(|entry| entry.strip_prefix("cidr:")?.parse().ok()).collect();
+        cidrs.extend(self.allow.is_empty().then(Ipv4Net::default));
+        cidrs.sort();
+        cidrs
+    }
+}

@@ -1,0 +1,84 @@
+//! The machines of clusters.
+
+mod create;
+pub(crate) mod droplets;
+pub(crate) mod ssh_key;
+mod user_data;
+
+use async_trait::async_trait;
+use clouds::{Bucket, ClusterRef, Error, Image, Machine, MachineApi, MachineSpec, MachineType, Result};
+
+use crate::anchors::{self, Anchor};
+use crate::api::types::Droplet;
+use crate::api::{CACHED, FRESH};
+use crate::client::DigitalOcean;
+use crate::images::{self, ARCHITECTURE};
+use crate::tags::{self, MachineTag};
+
+#[async_trait]
+impl MachineApi for DigitalOcean {
+    async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
+        // The list of Droplets leaves them out.
+        if name.starts_with("gpu-") {
+            return Err(Error::Unsupported { feature: format!("size `{name}`"), message: "choose a size without a GPU".to_owned() });
+        }
+        let sizes = self.api.sizes().await?;
+        let size = sizes.iter().find(|size| size.slug == name && size.regions.iter().any(|region| region == self.region()));
+        Ok(size.map(|size| MachineType { name: size.slug.clone(), architecture: ARCHITECTURE.to_owned(), vcpus: size.vcpus, memory_mib: size.memory, zones: vec![self.region().to_owned()], boots_uefi: false }))
+    }
+
+    async fn image(&self, talos_version: &str, _: &str, image_id: Option<&str>) -> Result<Image> {
+        let id = image_id.ok_or_else(|| Error::NotFound { object: format!("a public image of Talos {talos_version}"), message: "on DigitalOcean, each cluster imports its own".to_owned() })?;
+        images::custom(self, id).await
+    }
+
+    async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
+        let droplets = droplets::of_cluster(&self.api, cluster_anchor_id, CACHED).await?;
+        let mut machines: Vec<Machine> = droplets.iter().filter_map(|droplet| droplets::machine(droplet, self.region())).collect();
+        machines.sort_by(|a, b| (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id)));
+        Ok(machines)
+    }
+
+    async fn create_machine(&self, cluster: &ClusterRef, spec: &MachineSpec) -> Result<Machine> {
+        create::create(self, cluster, spec).await
+    }
+
+    async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
+        let missing = || anchors::deleted("Droplet", machine_id);
+        let droplet = self.api.find(FRESH, |droplet: &Droplet| droplet.id.to_string() == machine_id).await?.ok_or_else(missing)?;
+        let cluster_id = droplets::cluster_id(&droplet).ok_or_else(missing)?;
+        let mut previous = MachineTag::all(&droplet.tags);
+        previous.retain(|tag| tag.key == key);
+        let droplet = [droplet];
+        if previous.pop_if(|last| last.value == value).is_none() {
+            let version = previous.last().map_or(0, |last| last.version.saturating_add(1));
+            let tag = MachineTag { cluster_id, key: key.to_owned(), version, value: value.to_owned() };
+            tags::add(&self.api, &tag.name(), &droplet).await?;
+        }
+        for tag in previous {
+            tags::remove(&self.api, &tag.name(), &droplet).await?;
+        }
+        Ok(())
+    }
+
+    async fn terminate_machines(&self, machine_ids: &[String]) -> Result<()> {
+        let is_wanted = |droplet: &Droplet| machine_ids.contains(&droplet.id.to_string());
+        let droplets = self.api.filter(CACHED, is_wanted).await?;
+        self.api.delete_all(is_wanted).await?;
+        for droplet in &droplets {
+            if let Some((bucket, key)) = user_data::location(self, droplet).await? {
+                bucket.delete(&[key]).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Deletes the Droplets of a cluster, also those that have no tags yet, and the copies of their user data.
+pub(crate) async fn delete_all(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
+    let (bucket, id) = (cloud.records.bucket(&cluster.vpc.id), &cluster.record.id);
+    let keys: Vec<String> = bucket.list(&user_data::folder(id)).await?.into_iter().map(|copy| copy.key).collect();
+    let is_own = |droplet: &Droplet| droplets::cluster_id(droplet).as_ref() == Some(id) || (droplet.vpc_uuid == cluster.vpc.id && keys.iter().any(|key| user_data::droplet_name(key) == droplet.name));
+    cloud.api.delete_all(is_own).await?;
+    bucket.delete(&keys).await
+}

@@ -1,0 +1,164 @@
+//! The private bucket of a region. It has what DigitalOcean's objects have no room for.
+//!
+//! | key | content |
+//! | --- | --- |
+//! | `region.json` | [`RegionRecord`] |
+//! | `cluster/NAME.json`, `backup/NAME.json` | [`Record`], the anchor of a cluster or backup store |
+//! | `user-data/CLUSTER_ID/NODE/DROPLET` | the user data of a Droplet |
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use clouds::shared_read::SharedRead;
+use clouds::tags::{self, Tags};
+use clouds::{Bucket, Error, OwnershipId, ResourceKind, Result};
+use futures_util::future::try_join_all;
+use http::Method;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::naming;
+use crate::spaces::{Space, Spaces};
+
+const REGION: &str = "region.json";
+
+/// The anchor of a cluster or backup store.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Record {
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) ownership_id: Option<String>,
+    /// A value of [`tags::COMPLETION`].
+    pub(crate) completion: String,
+    pub(crate) protected: bool,
+    /// The user's tags.
+    pub(crate) tags: Tags,
+}
+
+impl Record {
+    pub(crate) fn new(id: &str, name: &str, owner: &OwnershipId, tags: &Tags) -> Self {
+        Self { id: id.to_owned(), name: name.to_owned(), ownership_id: Some(owner.0.clone()), completion: tags::UNFINISHED.to_owned(), protected: false, tags: tags.clone() }
+    }
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RegionRecord {
+    /// The user's tags.
+    pub(crate) tags: Tags,
+    /// The DNS records that the region may have created. There are several only during a change.
+    pub(crate) dns: Vec<DnsEntry>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct DnsEntry {
+    pub(crate) zone: String,
+    /// `@` for the zone itself.
+    pub(crate) name: String,
+    pub(crate) address: String,
+}
+
+type Cache = Arc<SharedRead<Vec<Record>>>;
+
+/// The records of all regions, by the ID of their VPC.
+pub(crate) struct Records {
+    spaces: Spaces,
+    caches: Mutex<BTreeMap<(String, ResourceKind), Cache>>,
+}
+
+impl Records {
+    pub(crate) fn new(spaces: Spaces) -> Self {
+        Self { spaces, caches: Mutex::default() }
+    }
+
+    pub(crate) fn bucket(&self, vpc: &str) -> Space {
+        self.spaces.bucket(&naming::object(vpc))
+    }
+
+    /// Returns the bucket if the team has it. Fails if another team has it, so that a wrong key makes nothing look deleted.
+    pub(crate) async fn existing_bucket(&self, vpc: &str) -> Result<Option<Space>> {
+        let bucket = self.bucket(vpc);
+        Ok(exists(&bucket).await?.then_some(bucket))
+    }
+
+    fn cache(&self, vpc: &str, kind: ResourceKind) -> Cache {
+        Arc::clone(self.caches.lock().unwrap_or_else(PoisonError::into_inner).entry((vpc.to_owned(), kind)).or_default())
+    }
+
+    pub(crate) async fn list(&self, vpc: &str, kind: ResourceKind, max_age: Duration) -> Result<Arc<Vec<Record>>> {
+        let bucket = self.bucket(vpc);
+        let read_all = || async move {
+            if !exists(&bucket).await? {
+                return Ok(Vec::new());
+            }
+            let objects = bucket.list(&format!("{}/", tags::kind_name(kind))).await?;
+            Ok(try_join_all(objects.iter().map(|object| read::<Record>(&bucket, &object.key))).await?.into_iter().flatten().collect())
+        };
+        self.cache(vpc, kind).get(max_age, read_all).await
+    }
+
+    /// Writes a record unless one with its name exists, so that concurrent applies agree on one.
+    pub(crate) async fn create(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
+        let bucket = self.bucket(vpc);
+        let request = bucket.object("spaces:PutObject", Method::PUT, &key(kind, record)).header("if-none-match", "*");
+        let written = request.body(json!(record).to_string().as_bytes()).send().await;
+        self.cache(vpc, kind).invalidate();
+        match written {
+            Err(failure) if failure.status != Some(412) => Err(failure.into()),
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) async fn write(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
+        let written = self.bucket(vpc).put(&key(kind, record), json!(record).to_string().as_bytes(), None).await;
+        self.cache(vpc, kind).invalidate();
+        written
+    }
+
+    pub(crate) async fn delete(&self, vpc: &str, kind: ResourceKind, record: &Record) -> Result<()> {
+        let deleted = self.bucket(vpc).delete(&[key(kind, record)]).await;
+        self.cache(vpc, kind).invalidate();
+        deleted
+    }
+
+    /// Returns `None` if the bucket is missing.
+    pub(crate) async fn region(&self, vpc: &str) -> Result<Option<RegionRecord>> {
+        let Some(bucket) = self.existing_bucket(vpc).await? else { return Ok(None) };
+        Ok(Some(read(&bucket, REGION).await?.unwrap_or_default()))
+    }
+
+    pub(crate) async fn write_region(&self, vpc: &str, record: &RegionRecord) -> Result<()> {
+        self.bucket(vpc).put(REGION, json!(record).to_string().as_bytes(), None).await
+    }
+}
+
+async fn exists(bucket: &Space) -> Result<bool> {
+    if bucket.is_own().await? {
+        return Ok(true);
+    }
+    match bucket.request("spaces:HeadBucket", Method::HEAD).send().await {
+        Err(failure) if failure.status == Some(404) => Ok(false),
+        Err(failure) if failure.status != Some(403) => Err(failure.into()),
+        // Another apply may have just created it.
+        _ if bucket.is_own().await? => Ok(true),
+        _ => Err(Error::Credentials {
+            operation: "spaces:HeadBucket",
+            object: format!("bucket `{}`", bucket.name),
+            message: "the team of the Spaces access key does not own it".to_owned(),
+            remedy: "Use a key with full access, from the same team as the API token.",
+        }),
+    }
+}
+
+fn key(kind: ResourceKind, record: &Record) -> String {
+    format!("{}/{}.json", tags::kind_name(kind), record.name)
+}
+
+async fn read<T: DeserializeOwned>(bucket: &Space, key: &str) -> Result<Option<T>> {
+    bucket.get(key).await?.map(|content| serde_json::from_slice(&content)).transpose().map_err(|error| Error::Failed {
+        operation: "spaces:GetObject",
+        object: format!("`{key}` in bucket `{}`", bucket.name),
+        message: format!("it is not a record of this provider ({error}). Restore it, or move it out of the bucket"),
+    })
+}

@@ -1,0 +1,12 @@
+//! Spaces, DigitalOcean's object storage with the API of S3.
+
+mod bucket;
+mod objects;
+mod request;
+mod signature;
+mod xml;
+
+pub(crate) use self::bucket::Space;
+pub(crate) use self::request::Spaces;
+pub(crate) use self::signature::AccessKey;
+pub(crate) use self::xml::Xml;

@@ -1,0 +1,202 @@
+//! HTTP with TLS, proxies, timeouts and retries, for the API and for Spaces.
+
+use std::net::IpAddr;
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use clouds::Error;
+use clouds::backoff::backoff;
+use http::{HeaderMap, HeaderValue, Request, Response, Uri, header};
+use http_body_util::{BodyExt, Full, Limited};
+use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
+use hyper_util::client::legacy::Client;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::proxy::Tunnel;
+use hyper_util::client::proxy::matcher::Matcher;
+use hyper_util::rt::TokioExecutor;
+use tokio::sync::{OnceCell, Semaphore};
+use tokio::time::{Instant, sleep, timeout};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout of one attempt, with its body.
+const TIMEOUT: Duration = Duration::from_mins(2);
+/// Maximum number of attempts after connection errors and server errors.
+const ATTEMPTS: u32 = 6;
+/// How long a request waits for the rate limit.
+const THROTTLE_TIMEOUT: Duration = Duration::from_mins(15);
+const MAX_CONCURRENT: usize = 10;
+const MAX_RESPONSE_SIZE: usize = 32 << 20;
+
+type Cause = Box<dyn std::error::Error + Send + Sync>;
+type Pool<C> = OnceCell<Client<C, Full<Bytes>>>;
+
+/// Whether a request may be sent again if it is unknown whether it had an effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Repeat {
+    Safe,
+    Unsafe,
+}
+
+/// A failed call.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) operation: &'static str,
+    pub(crate) object: String,
+    /// `None` if there was no valid response.
+    pub(crate) status: Option<u16>,
+    pub(crate) code: String,
+    pub(crate) message: String,
+}
+
+impl Failure {
+    pub(crate) fn without_response(operation: &'static str, object: &str, message: String) -> Self {
+        Self { operation, object: object.to_owned(), status: None, code: String::new(), message }
+    }
+
+    /// Returns whether the call may have had its effect anyway.
+    pub(crate) fn is_ambiguous(&self) -> bool {
+        self.status.is_none_or(|status| status >= 500)
+    }
+}
+
+impl From<Failure> for Error {
+    fn from(Failure { operation, object, status, code, message }: Failure) -> Self {
+        match (status, code.as_str()) {
+            (Some(401), _) => Self::Credentials { operation, object, message, remedy: "Check that the API token is correct and has not expired." },
+            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => Self::Credentials { operation, object, message, remedy: "Check the ID and the secret of the Spaces access key." },
+            (Some(403), _) => Self::Denied { operation, object, message },
+            // The API has one code for all requests that it cannot process.
+            (Some(422), _) if message.contains(" limit") => Self::Quota { operation, object, message },
+            (Some(422), _) if message.contains("Size is not available") => Self::Capacity { operation, object, message },
+            _ => Self::Api { operation, object, code, message },
+        }
+    }
+}
+
+/// Turns the status 404 into `None`.
+pub(crate) fn if_exists<T>(result: Result<T, Failure>) -> Result<Option<T>, Failure> {
+    match result {
+        Err(failure) if failure.status == Some(404) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// Parses the URL in a setting. Requests contain secrets, so only those to this computer may be without TLS.
+pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
+    let is_loopback = |host: &str| host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
+    let is_safe = |uri: &Uri| match uri.scheme_str() {
+        Some("https") => true,
+        Some("http") => uri.host().is_some_and(is_loopback),
+        _ => false,
+    };
+    url.parse().ok().filter(is_safe).ok_or_else(|| Error::Settings { setting, message: format!("`{url}` is not an `https://` URL.") })
+}
+
+/// Pools of connections.
+pub(crate) struct Transport {
+    plain: Pool<HttpConnector>,
+    direct: Pool<HttpsConnector<HttpConnector>>,
+    proxied: Pool<HttpsConnector<Tunnel<HttpConnector>>>,
+    slots: Semaphore,
+}
+
+impl Default for Transport {
+    fn default() -> Self {
+        Self { plain: Pool::new(), direct: Pool::new(), proxied: Pool::new(), slots: Semaphore::new(MAX_CONCURRENT) }
+    }
+}
+
+impl Transport {
+    /// Sends a request until it gets a final response, whatever its status. The error is a message.
+    pub(crate) async fn send(&self, repeat: Repeat, request: &(dyn Fn() -> http::Result<Request<Bytes>> + Sync)) -> Result<Response<Bytes>, String> {
+        let (started, mut attempts) = (Instant::now(), 0);
+        loop {
+            attempts += 1;
+            let request = request().map_err(|error| error.to_string())?;
+            tracing::debug!(method = %request.method(), uri = %request.uri(), attempts, "calling DigitalOcean");
+            let slot = self.slots.acquire().await;
+            let result = timeout(TIMEOUT, Box::pin(self.send_once(request))).await.unwrap_or_else(|error| Err(error.into()));
+            drop(slot);
+            let pause = backoff(Duration::from_millis(200), attempts);
+            let may_repeat = repeat == Repeat::Safe && attempts < ATTEMPTS;
+            match result {
+                Ok(response) if response.status() == 429 && started.elapsed() < THROTTLE_TIMEOUT => {
+                    let pause = pause + time_until_reset(response.headers(), SystemTime::now());
+                    tracing::info!(seconds = pause.as_secs(), "waiting for DigitalOcean's rate limit");
+                    sleep(pause).await;
+                }
+                Ok(response) if response.status().is_server_error() && may_repeat => sleep(pause).await,
+                Err(_) if may_repeat => sleep(pause).await,
+                result => return result.map_err(|error| causes(&*error)),
+            }
+        }
+    }
+
+    async fn send_once(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, Cause> {
+        request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static("terraform-provider-inferadb"));
+        let request = request.map(Full::new);
+        let mut connector = HttpConnector::new();
+        connector.enforce_http(false);
+        connector.set_nodelay(true);
+        connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
+        let builder = Client::builder(TokioExecutor::new());
+        let response = if request.uri().scheme_str() == Some("http") {
+            self.plain.get_or_init(|| async { builder.build(connector) }).await.request(request)
+        } else if let Some(proxy) = Matcher::from_env().intercept(request.uri()) {
+            let mut tunnel = Tunnel::new(proxy.uri().clone(), connector);
+            if let Some(credentials) = proxy.basic_auth() {
+                tunnel = tunnel.with_auth(credentials.clone());
+            }
+            self.proxied.get_or_try_init(|| async { with_tls(tunnel).await.map(|tls| builder.build(tls)) }).await?.request(request)
+        } else {
+            self.direct.get_or_try_init(|| async { with_tls(connector).await.map(|tls| builder.build(tls)) }).await?.request(request)
+        };
+        let (parts, body) = response.await?.into_parts();
+        Ok(Response::from_parts(parts, Limited::new(body, MAX_RESPONSE_SIZE).collect().await?.to_bytes()))
+    }
+}
+
+/// Trusts the certificates of the operating system, or those in `SSL_CERT_FILE`.
+async fn with_tls<C>(connector: C) -> Result<HttpsConnector<C>, Cause> {
+    let provider = rustls::crypto::aws_lc_rs::default_provider();
+    let builder = tokio::task::spawn_blocking(|| HttpsConnectorBuilder::new().with_provider_and_native_roots(provider)).await??;
+    Ok(builder.https_only().enable_http1().wrap_connector(connector))
+}
+
+/// The limit per minute sends `retry-after`, and the limit per hour `ratelimit-reset`. At most a minute, because clocks differ.
+fn time_until_reset(headers: &HeaderMap, now: SystemTime) -> Duration {
+    let seconds = |name: &str| headers.get(name)?.to_str().ok()?.parse().ok().map(Duration::from_secs);
+    let reset = || seconds("ratelimit-reset")?.checked_sub(now.duration_since(SystemTime::UNIX_EPOCH).ok()?);
+    seconds("retry-after").or_else(reset).unwrap_or_default().min(Duration::from_mins(1))
+}
+
+fn causes(error: &(dyn std::error::Error + 'static)) -> String {
+    std::iter::successors(Some(error), |error| error.source()).map(ToString::to_string).collect::<Vec<_>>().join(": ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_leave_this_computer_only_with_tls() {
+        for url in ["https://api.example.com", "http://127.0.0.1:80/spaces", "http://localhost"] {
+            assert!(endpoint("api_endpoint", url).is_ok(), "{url}");
+        }
+        for url in ["http://api.example.com", "http://127.0.0.1.example.com", "api.example.com", ""] {
+            assert!(endpoint("api_endpoint", url).is_err(), "{url}");
+        }
+    }
+
+    #[test]
+    fn waits_as_long_as_the_headers_say() {
+        let wait = |headers: &[(&str, u64)]| {
+            let headers: HeaderMap = headers.iter().map(|(name, value)| (name.parse().unwrap(), HeaderValue::from(*value))).collect();
+            time_until_reset(&headers, SystemTime::UNIX_EPOCH + Duration::from_secs(1000)).as_secs()
+        };
+        assert_eq!(wait(&[("retry-after", 7), ("ratelimit-reset", 4000)]), 7);
+        assert_eq!(wait(&[("ratelimit-reset", 1020)]), 20);
+        assert_eq!(wait(&[("ratelimit-reset", 4000)]), 60);
+        assert_eq!(wait(&[("ratelimit-reset", 900)]), 0);
+    }
+}

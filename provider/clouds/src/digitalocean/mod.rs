@@ -1,0 +1,7 @@
+//! What the schema and the plan need to know about DigitalOcean. The crate `clouds-digitalocean` calls its APIs.
+
+mod descriptor;
+mod settings;
+
+pub(crate) use self::descriptor::DESCRIPTOR;
+pub use self::settings::DigitalOceanSettings;

@@ -1,0 +1,18 @@
+//! Settings of the connection to DigitalOcean. They have the names of the `digitalocean/digitalocean` provider.
+
+use zeroize::Zeroizing;
+
+/// How to connect to DigitalOcean. The default uses the environment.
+#[derive(Clone, Default)]
+pub struct DigitalOceanSettings {
+    /// API token.
+    pub token: Option<Zeroizing<String>>,
+    /// ID of the Spaces access key.
+    pub spaces_access_id: Option<String>,
+    /// Secret of the Spaces access key.
+    pub spaces_secret_key: Option<Zeroizing<String>>,
+    /// URL of the API.
+    pub api_endpoint: Option<String>,
+    /// URL of Spaces, in which `{{.Region}}` stands for the region.
+    pub spaces_endpoint: Option<String>,
+}

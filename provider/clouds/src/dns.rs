@@ -1,0 +1,89 @@
+//! Public DNS zones, and the records of regions.
+
+use async_trait::async_trait;
+
+use crate::error::{Error, Result};
+
+/// Finds DNS zones. [`crate::RegionApi::apply_region`] writes the record of a region.
+#[async_trait]
+pub trait DnsApi: Send + Sync {
+    /// Fails with [`Error::NotFound`] if the account has no such DNS zone.
+    async fn check_dns_zone(&self, zone: &str) -> Result<()> {
+        self.dns_zone(zone).await.map(drop)
+    }
+
+    /// Returns a DNS zone. Fails with [`Error::NotFound`] if the account has no such zone.
+    async fn dns_zone(&self, zone: &str) -> Result<DnsZone> {
+        Err(Error::Unsupported { feature: format!("DNS zone `{zone}`"), message: "this cloud has no DNS service".to_owned() })
+    }
+
+}
+
+/// A public DNS zone of the account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DnsZone {
+    /// The cloud's ID.
+    pub id: String,
+    /// The servers to which the parent zone must delegate it.
+    pub name_servers: Vec<String>,
+}
+
+/// Role of a record in a failover pair.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Failover {
+    /// Returned while it is healthy.
+    Primary,
+    /// Returned while the primary is unhealthy.
+    Secondary,
+}
+
+impl Failover {
+    /// Returns `PRIMARY` or `SECONDARY`, as users and clouds write it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Primary => "PRIMARY",
+            Self::Secondary => "SECONDARY",
+        }
+    }
+}
+
+/// DNS record that points to the ingress load balancer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DnsSpec {
+    /// Domain of the zone without a trailing dot, for example `inferadb.com`.
+    pub zone: String,
+    /// Name within the zone, for example `api`. Empty for the zone itself.
+    pub record: String,
+    /// Failover routing. `None` for a simple record.
+    pub failover: Option<Failover>,
+    /// HTTPS health check of the target.
+    pub health_check: Option<HealthCheckSpec>,
+}
+
+/// HTTPS health check of a DNS record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HealthCheckSpec {
+    /// Requested path, for example `/healthz`.
+    pub path: String,
+    /// Consecutive failures until the target is unhealthy, 1 to 10.
+    pub failure_threshold: u8,
+    /// Seconds between checks: 10 or 30.
+    pub request_interval: u8,
+}
+
+/// The DNS record.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DnsState {
+    /// The cloud's ID of the zone.
+    pub zone_id: String,
+    /// Fully qualified name of the record without a trailing dot.
+    pub fqdn: String,
+    /// Domain of the zone without a trailing dot.
+    pub zone: String,
+    /// Failover routing.
+    pub failover: Option<Failover>,
+    /// Settings of the health check.
+    pub health_check: Option<HealthCheckSpec>,
+    /// ID of the health check.
+    pub health_check_id: Option<String>,
+}

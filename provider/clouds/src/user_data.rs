@@ -1,0 +1,29 @@
+//! The user data of machines, which is also the store of a cluster's secrets.
+
+use async_trait::async_trait;
+use zeroize::Zeroizing;
+
+use crate::error::Result;
+
+/// Keeps what machines boot with. Resumed creations, imports and credentials without a state read the secrets from here.
+///
+/// A cloud that does not return user data keeps a copy in private storage. [`crate::MachineApi::create_machine`] writes the copy
+/// before it creates the machine, so that no machine has secrets that are stored nowhere.
+#[async_trait]
+pub trait UserDataApi: Send + Sync {
+    /// Checks that user data fits the cloud's limit once it is encoded.
+    fn check_user_data(&self, user_data: &[u8]) -> std::result::Result<(), UserDataTooLarge>;
+
+    /// Returns the decoded user data of a machine, or `None` if the cloud does not have it.
+    async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>>;
+}
+
+/// User data that exceeds the cloud's limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the encoded machine config has {size} bytes; this cloud accepts at most {limit} bytes of user data")]
+pub struct UserDataTooLarge {
+    /// Size in bytes in the cloud's encoding.
+    pub size: usize,
+    /// Maximum size in bytes.
+    pub limit: usize,
+}

@@ -1,0 +1,55 @@
+//! Generates the table of features by cloud in `docs/clouds.md`.
+
+use clouds::{Capabilities, ProviderType, Support};
+
+const START: &str = "<!-- BEGIN FEATURES -->\n";
+const END: &str = "<!-- END FEATURES -->\n";
+
+/// Names every field, so that a new capability needs a row.
+fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
+    let Capabilities { dns, dns_failover, firewall, separate_api_firewalls, durable_backups, backup_archive, backup_replicas, bucket_security, existing_networks, private_topology, published_ports, proxy_protocol, extensions, groups, root_disks, cloud_integration, rebuilds_machines: _ } = cloud.descriptor().capabilities;
+    vec![
+        ("DNS record", "`dns`", dns),
+        ("DNS failover", "`dns.failover`, `dns.health_check`", dns_failover),
+        ("Existing network", "`network`", existing_networks),
+        ("Private nodes", "`topology`, `public_ingress`, `public_endpoint`", private_topology),
+        ("Ports on the host", "`ports`", published_ports),
+        ("PROXY protocol", "`ingress_proxy_protocol`", proxy_protocol),
+        ("Firewall", "`*_allowed_cidrs`", firewall),
+        ("Different CIDR blocks for the two APIs", "`*_api_allowed_cidrs`", separate_api_firewalls),
+        ("System extensions", "`extensions`, `schematic_id`", extensions),
+        ("Spot and autoscaling pools", "`spot`, `autoscaling`", groups),
+        ("Root disks", "`disk_size`, `disk_type`", root_disks),
+        ("Cloud controller manager, roles for pods", "`cloud_integration`", cloud_integration),
+        ("Keys and owners of snapshot buckets", "`kms_key_arn`, `expected_bucket_owner`", bucket_security),
+        ("Versioned backups", "`noncurrent_days`, `abort_incomplete_days`, `retention_days`", durable_backups),
+        ("Archived backups", "`archive_after_days`", backup_archive),
+        ("Replicated backups", "`replica`", backup_replicas),
+    ]
+}
+
+fn table() -> String {
+    let mut lines = vec!["| feature | attributes |".to_owned(), "| --- | --- |".to_owned()];
+    lines.extend(rows(ProviderType::Aws).iter().map(|(feature, attributes, _)| format!("| {feature} | {attributes} |")));
+    for cloud in ProviderType::ALL {
+        let name = format!("`{cloud}`");
+        let cells = rows(*cloud).into_iter().map(|(_, _, support)| if support.is_supported() { "yes" } else { "no" });
+        for (line, cell) in lines.iter_mut().zip([name.as_str(), "---"].into_iter().chain(cells)) {
+            *line = format!("{line} {cell} |");
+        }
+    }
+    lines.join("\n")
+}
+
+#[test]
+fn the_feature_table_is_up_to_date() {
+    let path = test_support::repository().join("docs/clouds.md");
+    let page = std::fs::read_to_string(&path).unwrap();
+    let (before, after) = (page.split_once(START).unwrap().0, page.split_once(END).unwrap().1);
+    let expected = format!("{before}{START}\n{}\n\n{END}{after}", table());
+    if std::env::var_os("UPDATE_DOCS").is_some() {
+        std::fs::write(path, expected).unwrap();
+    } else {
+        assert_eq!(page, expected, "run `make docs`");
+    }
+}
