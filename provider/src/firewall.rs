@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clouds::{Support, CloudRegion, ProviderType};
+use clouds::{CloudRegion, ProviderType, Support};
 use tf_provider::{Diagnostic, Path, PlanContext, Value, path};
 
 use crate::provider_data::ProviderData;

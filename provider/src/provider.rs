@@ -7,7 +7,7 @@ use clouds::ProviderType;
 use tf_provider::{Diagnostics, Model, Value};
 
 use crate::backup::{BackupDataSource, BackupResource};
-use crate::cloud_settings::{Aws, DigitalOcean, CloudSettings, Connectors, Docker};
+use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
 use crate::ids::MAX_SCOPE_NAME;
@@ -24,8 +24,8 @@ pub(crate) struct ProviderModel {
     /// resources.
     #[attr(required, validate = environment)]
     pub(crate) environment: Value<String>,
-    /// IDs of the cloud accounts that the provider may use. For DigitalOcean, use the team's UUID. For Docker, use the engine's ID in `docker info`. Set this to avoid
-    /// changes in the wrong account. Defaults to all accounts.
+    /// IDs of the cloud accounts that the provider may use. For DigitalOcean, use the team's UUID. For Docker, use the engine's
+    /// ID in `docker info`. Set this to avoid changes in the wrong account. Defaults to all accounts.
     #[attr(optional, validate = account_ids)]
     pub(crate) allowed_account_ids: Value<Vec<Value<String>>>,
     /// Tags for all cloud resources. A resource's own `tags` override them.

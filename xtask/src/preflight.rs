@@ -20,7 +20,7 @@ pub(crate) struct Args {
 
 pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
     let cloud = args.sandbox.as_deref();
-require(sh, if cloud == Some("aws") { &["cc", "python3"] } else { &["cc"] })?;
+    require(sh, if cloud == Some("aws") { &["cc", "python3"] } else { &["cc"] })?;
     if cloud.is_some() {
         let is_installed = ["terraform", "tofu"].iter().any(|name| find(sh, name).is_some());
         ensure!(
@@ -29,7 +29,7 @@ require(sh, if cloud == Some("aws") { &["cc", "python3"] } else { &["cc"] })?;
              https://opentofu.org/docs/intro/install/"
         );
     }
-if cloud.is_none_or(|cloud| cloud == "aws") { memory(sh) } else { Ok(()) }
+    if cloud.is_none_or(|cloud| cloud == "aws") { memory(sh) } else { Ok(()) }
 }
 
 /// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other programs are closed.

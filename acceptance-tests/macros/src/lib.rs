@@ -26,8 +26,13 @@ use syn::{Ident, ItemFn, Token, parse_macro_input};
 pub fn acceptance(options: TokenStream, function: TokenStream) -> TokenStream {
     let options = parse_macro_input!(options with Punctuated::<Ident, Token![,]>::parse_terminated);
     let function = parse_macro_input!(function as ItemFn);
-    if let Some(unknown) = options.iter().find(|option| !["any_cloud", "every_cloud", "docker", "slow", "smoke"].iter().any(|known| *option == known)) {
-        return syn::Error::new(unknown.span(), "expected `any_cloud`, `every_cloud`, `docker`, `slow` or `smoke`").into_compile_error().into();
+    if let Some(unknown) = options
+        .iter()
+        .find(|option| !["any_cloud", "every_cloud", "docker", "slow", "smoke"].iter().any(|known| *option == known))
+    {
+        return syn::Error::new(unknown.span(), "expected `any_cloud`, `every_cloud`, `docker`, `slow` or `smoke`")
+            .into_compile_error()
+            .into();
     }
 
     let name = &function.sig.ident;
@@ -44,9 +49,9 @@ pub fn acceptance(options: TokenStream, function: TokenStream) -> TokenStream {
         let parents = modules.iter().map(|_| quote!(super::));
         let body = quote!(#(#parents)* super::#name);
         let [terraform, opentofu] = [quote!(Terraform), quote!(OpenTofu)].map(|kind| {
-let test = quote!(Box::pin(#body(acceptance_tests::terraform::Kind::#kind)));
-cloud.as_ref().map_or(test.clone(), |cloud| quote!(crate::harness::world::Cloud::#cloud.select(#test)))
-});
+            let test = quote!(Box::pin(#body(acceptance_tests::terraform::Kind::#kind)));
+            cloud.as_ref().map_or(test.clone(), |cloud| quote!(crate::harness::world::Cloud::#cloud.select(#test)))
+        });
         let tests = quote! {
             #[tokio::test(flavor = "multi_thread")]
             #[ignore = "needs Terraform and Python"]

@@ -53,7 +53,8 @@ impl Sandbox {
     pub async fn start(config: Config) -> Result<Self, Error> {
         let (ledger, number) = (Ledger::new(), Number::reserve(None)?);
         let nodes = NodeHost::new(ledger.clone(), Timing::default());
-        let image_factory = ImageFactory::start(nodes.schematics(), DiskImageSize::Small, ledger.clone()).await.map_err(Error::ImageFactory)?;
+        let image_factory =
+            ImageFactory::start(nodes.schematics(), DiskImageSize::Small, ledger.clone()).await.map_err(Error::ImageFactory)?;
         let host: Arc<dyn InstanceHost> = if config.runs_nodes { Arc::new(nodes.clone()) } else { Arc::new(NoHost) };
         let state = Shared::new(State::new(config, host, nodes.schematics(), number.load_balancers()));
         let contract = Contract::from_env().map_err(Error::DigitalOcean)?;
@@ -98,11 +99,20 @@ impl Sandbox {
     /// Returns the team's objects. Excludes the VPCs `default-REGION`, because a region's last VPC cannot be deleted.
     pub fn inventory(&self) -> Vec<Object> {
         let state = self.state.lock();
-        let object = |kind: &str, id: &str, name: &str| Object { kind: kind.replace('_', "-"), id: id.to_owned(), name: name.to_owned(), tags: BTreeMap::new(), region: String::new(), account: TEAM.to_owned() };
+        let object = |kind: &str, id: &str, name: &str| Object {
+            kind: kind.replace('_', "-"),
+            id: id.to_owned(),
+            name: name.to_owned(),
+            tags: BTreeMap::new(),
+            region: String::new(),
+            account: TEAM.to_owned(),
+        };
         let is_default = |json: &Json| json["default"] == true && text(&json["name"]).starts_with("default-");
         let objects = state.objects.iter().filter(|(_, json)| !is_default(json));
         let objects = objects.map(|((kind, id), json)| object(kind, id, text(&json["name"])));
-        objects.chain(state.buckets.iter().filter(|(_, bucket)| !bucket.is_foreign).map(|(name, _)| object("bucket", name, name))).collect()
+        objects
+            .chain(state.buckets.iter().filter(|(_, bucket)| !bucket.is_foreign).map(|(name, _)| object("bucket", name, name)))
+            .collect()
     }
 
     /// Calls the API without the ledger, for out-of-band changes, which are complete at once. The error is the API's message.
@@ -110,10 +120,10 @@ impl Sandbox {
         let (route, ids) = api::route(method, path).ok_or_else(|| format!("the sandbox has no `{method} {path}`"))?;
         let request = api::Request { ids, query: &BTreeMap::new(), body };
         let mut state = self.state.lock();
-let change_time = std::mem::take(&mut state.config.change_time);
-let result = route.execute(&mut state, &request);
-state.config.change_time = change_time;
-result.map_err(|refusal| refusal.message)
+        let change_time = std::mem::take(&mut state.config.change_time);
+        let result = route.execute(&mut state, &request);
+        state.config.change_time = change_time;
+        result.map_err(|refusal| refusal.message)
     }
 
     /// Changes the behavior of the running cloud.

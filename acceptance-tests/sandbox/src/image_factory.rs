@@ -128,11 +128,11 @@ pub(crate) fn check_image(schematics: &Schematics, schematic: &str, version: &st
         );
         return Err((StatusCode::BAD_REQUEST, message));
     }
-Ok(())
+    Ok(())
 }
 
 fn image(schematics: &Schematics, size: DiskImageSize, schematic: &str, version: &str, file: &str) -> Result<Disk, Failure> {
-check_image(schematics, schematic, version)?;
+    check_image(schematics, schematic, version)?;
     let architecture = file.strip_prefix("aws-").and_then(|rest| rest.strip_suffix(".raw.xz"));
     match architecture.filter(|architecture| ["amd64", "arm64"].contains(architecture)) {
         Some(architecture) => Ok(Disk::new(version, schematic, architecture, size)),

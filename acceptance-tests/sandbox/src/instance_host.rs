@@ -51,8 +51,8 @@ impl Platform {
 /// A new instance.
 #[derive(Clone, Debug)]
 pub struct Instance {
-/// The cloud.
-pub platform: Platform,
+    /// The cloud.
+    pub platform: Platform,
     /// `i-0123456789abcdef0`.
     pub instance_id: String,
     /// Address in the subnet.

@@ -74,7 +74,8 @@ async fn the_plan_says_what_to_use_instead(kind: Kind) {
     let world = World::start_on(Cloud::DigitalOcean).await;
     let region = |extra: &str| world.region().with(|it| it.region_extra = extra.to_owned());
     let cluster = |extra: &str| world.cluster().with_cluster(|it| it.extra = extra.to_owned());
-    let pool = |extra: &str| cluster(&format!("worker_pool {{\n name = \"a\"\n count = 1\n machine_type = \"small\"\n {extra}\n }}"));
+    let pool =
+        |extra: &str| cluster(&format!("worker_pool {{\n name = \"a\"\n count = 1\n machine_type = \"small\"\n {extra}\n }}"));
     for (configuration, words) in [
         (region("topology = \"private\""), ["`topology` is not supported", "_allowed_cidrs"]),
         (region("zones = [\"nyc1a\"]"), ["`nyc1a` does not exist", "`nyc1`"]),
@@ -82,7 +83,10 @@ async fn the_plan_says_what_to_use_instead(kind: Kind) {
         (pool("disk_size = 100"), ["disk_size` is not supported", "`machine_type`"]),
         (pool("spot {}"), ["spot` is not supported", "`count`"]),
         (cluster("talos_api_allowed_cidrs = [\"192.0.2.0/24\"]"), ["Both APIs", "the same list"]),
-        (world.region().with(|it| it.backup = Some("replica {\n provider_region = \"sfo1\"\n }".to_owned())), ["`replica`", "another region"]),
+        (
+            world.region().with(|it| it.backup = Some("replica {\n provider_region = \"sfo1\"\n }".to_owned())),
+            ["`replica`", "another region"],
+        ),
     ] {
         world.workspace(kind, &configuration).plan().await.unwrap().fails().says(&words);
     }

@@ -21,18 +21,18 @@ impl Support {
 pub struct Capabilities {
     /// Public DNS zones with records.
     pub dns: Support,
-/// DNS records with failover and health checks.
-pub dns_failover: Support,
+    /// DNS records with failover and health checks.
+    pub dns_failover: Support,
     /// Firewall rules for load balancers.
     pub firewall: Support,
-/// Different allowed CIDR blocks for the Kubernetes API and the Talos API.
-pub separate_api_firewalls: Support,
+    /// Different allowed CIDR blocks for the Kubernetes API and the Talos API.
+    pub separate_api_firewalls: Support,
     /// Backup stores with TLS, versioning and lifecycle rules.
     pub durable_backups: Support,
-/// An archive storage class for backups.
-pub backup_archive: Support,
-/// Replicas of backup stores in a second region.
-pub backup_replicas: Support,
+    /// An archive storage class for backups.
+    pub backup_archive: Support,
+    /// Replicas of backup stores in a second region.
+    pub backup_replicas: Support,
     /// Buckets that check their owner, refuse connections without TLS, and have settings for encryption.
     pub bucket_security: Support,
     /// Regions in networks that the provider has not created.
@@ -54,4 +54,3 @@ pub backup_replicas: Support,
     /// Whether upgrades and reboots must use `rebuild_machine` and `restart_machine`, because Talos cannot do them itself.
     pub rebuilds_machines: bool,
 }
-

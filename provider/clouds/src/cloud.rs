@@ -20,11 +20,13 @@ use crate::{
 pub trait Cloud:
     AnchorApi
     + RegionApi
-    + DnsApi + ClusterApi
+    + DnsApi
+    + ClusterApi
     + IntegrationApi
     + TokenIssuerApi
     + MachineApi
-    + UserDataApi + GroupApi
+    + UserDataApi
+    + GroupApi
     + DiskImageApi
     + BackupApi
     + ObjectApi

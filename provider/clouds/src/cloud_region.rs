@@ -25,7 +25,7 @@ impl ProviderType {
         match self {
             Self::Aws => "aws",
             Self::DigitalOcean => "digitalocean",
-Self::Docker => "docker",
+            Self::Docker => "docker",
         }
     }
 
@@ -34,7 +34,7 @@ Self::Docker => "docker",
         match self {
             Self::Aws => &crate::aws::DESCRIPTOR,
             Self::DigitalOcean => &crate::digitalocean::DESCRIPTOR,
-Self::Docker => &crate::docker::DESCRIPTOR,
+            Self::Docker => &crate::docker::DESCRIPTOR,
         }
     }
 }

@@ -176,7 +176,10 @@ impl Descriptor {
 
     /// Returns the schematic of the official images if the cloud has to import them.
     pub fn imported_schematic(&self) -> Option<&'static str> {
-        self.talos_installer.as_ref().filter(|installer| !installer.has_published_images).map(|installer| installer.official_schematic)
+        self.talos_installer
+            .as_ref()
+            .filter(|installer| !installer.has_published_images)
+            .map(|installer| installer.official_schematic)
     }
 
     /// Returns the cloud's region if it has only one.

@@ -16,7 +16,6 @@ pub trait DnsApi: Send + Sync {
     async fn dns_zone(&self, zone: &str) -> Result<DnsZone> {
         Err(Error::Unsupported { feature: format!("DNS zone `{zone}`"), message: "this cloud has no DNS service".to_owned() })
     }
-
 }
 
 /// A public DNS zone of the account.

@@ -301,4 +301,3 @@ pub struct Image {
     /// Whether it requires UEFI boot.
     pub needs_uefi: bool,
 }
-

@@ -7,7 +7,25 @@ const END: &str = "<!-- END FEATURES -->\n";
 
 /// Names every field, so that a new capability needs a row.
 fn rows(cloud: ProviderType) -> Vec<(&'static str, &'static str, Support)> {
-    let Capabilities { dns, dns_failover, firewall, separate_api_firewalls, durable_backups, backup_archive, backup_replicas, bucket_security, existing_networks, private_topology, published_ports, proxy_protocol, extensions, groups, root_disks, cloud_integration, rebuilds_machines: _ } = cloud.descriptor().capabilities;
+    let Capabilities {
+        dns,
+        dns_failover,
+        firewall,
+        separate_api_firewalls,
+        durable_backups,
+        backup_archive,
+        backup_replicas,
+        bucket_security,
+        existing_networks,
+        private_topology,
+        published_ports,
+        proxy_protocol,
+        extensions,
+        groups,
+        root_disks,
+        cloud_integration,
+        rebuilds_machines: _,
+    } = cloud.descriptor().capabilities;
     vec![
         ("DNS record", "`dns`", dns),
         ("DNS failover", "`dns.failover`, `dns.health_check`", dns_failover),

@@ -111,7 +111,9 @@ fn the_sdk_has_the_same_features_in_every_selection() {
 
 #[test]
 fn only_the_program_depends_on_a_cloud() {
-    let others = Graph::of("--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-digitalocean --exclude clouds-docker");
+    let others = Graph::of(
+        "--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-digitalocean --exclude clouds-docker",
+    );
     for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
         assert!(others.contains(name), "`{name}` was not checked");
     }
@@ -128,6 +130,6 @@ fn features_select_the_clouds_of_the_program() {
     };
     assert_eq!(clouds(""), (true, true, true));
     assert_eq!(clouds(" --no-default-features --features aws"), (true, false, false));
-assert_eq!(clouds(" --no-default-features --features digitalocean"), (false, true, false));
+    assert_eq!(clouds(" --no-default-features --features digitalocean"), (false, true, false));
     assert_eq!(clouds(" --no-default-features --features docker"), (false, false, true));
 }

@@ -8,7 +8,8 @@ use tf_provider::{Model, Timeouts, Value};
 use super::validators;
 
 /// A backup store for FoundationDB: a bucket with versioning and encryption at rest, without public access, for TLS connections
-/// only. On DigitalOcean, it is a private bucket in Spaces with versioning. On Docker, it is a container for tests, without versioning, encryption and TLS.
+/// only. On DigitalOcean, it is a private bucket in Spaces with versioning. On Docker, it is a container for tests, without
+/// versioning, encryption and TLS.
 ///
 /// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS, the Terraform module
 /// `workload-roles` in the InferaDB repository creates an IAM role for it. On Docker, an access key is in the container's

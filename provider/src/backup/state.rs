@@ -126,7 +126,7 @@ pub(super) fn refreshed(id: &MemberId, state: &BackupModel, existing: &BackupSta
 }
 
 fn drift(id: &MemberId, existing: &BackupState) -> Vec<&'static str> {
-let has_settings = id.region.cloud_region.descriptor().capabilities.bucket_security.is_supported();
+    let has_settings = id.region.cloud_region.descriptor().capabilities.bucket_security.is_supported();
     [
         (existing.versioning, "versioning is disabled"),
         (existing.encrypted || !has_settings, "encryption at rest is disabled"),

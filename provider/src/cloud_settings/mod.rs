@@ -1,7 +1,7 @@
 //! The provider's settings for each cloud, and connections with them.
 //!
-//! `aws`, `digitalocean` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block, a field to
-//! [`Connectors`], and a line to each method of [`CloudSettings`].
+//! `aws`, `digitalocean` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block,
+//! a field to [`Connectors`], and a line to each method of [`CloudSettings`].
 
 mod aws;
 mod digitalocean;
@@ -31,8 +31,8 @@ pub type Connector<Settings> = fn(&CloudRegion, Settings) -> BoxFuture<'_, cloud
 pub struct Connectors {
     /// Connects to AWS.
     pub aws: Option<Connector<AwsSettings>>,
-/// Connects to DigitalOcean.
-pub digitalocean: Option<Connector<DigitalOceanSettings>>,
+    /// Connects to DigitalOcean.
+    pub digitalocean: Option<Connector<DigitalOceanSettings>>,
     /// Connects to a Docker engine.
     pub docker: Option<Connector<DockerSettings>>,
 }
@@ -42,14 +42,24 @@ pub digitalocean: Option<Connector<DigitalOceanSettings>>,
 pub(crate) struct CloudSettings {
     connectors: Connectors,
     aws: Option<AwsSettings>,
-digitalocean: Option<DigitalOceanSettings>,
+    digitalocean: Option<DigitalOceanSettings>,
     docker: Option<DockerSettings>,
 }
 
 impl CloudSettings {
     /// Reads the blocks of the provider configuration.
-    pub(crate) fn new(connectors: Connectors, aws: &Value<Aws>, digitalocean: &Value<DigitalOcean>, docker: &Value<Docker>) -> Result<Self, Diagnostic> {
-        Ok(Self { connectors, aws: aws::settings(aws)?, digitalocean: digitalocean::settings(digitalocean), docker: docker::settings(docker) })
+    pub(crate) fn new(
+        connectors: Connectors,
+        aws: &Value<Aws>,
+        digitalocean: &Value<DigitalOcean>,
+        docker: &Value<Docker>,
+    ) -> Result<Self, Diagnostic> {
+        Ok(Self {
+            connectors,
+            aws: aws::settings(aws)?,
+            digitalocean: digitalocean::settings(digitalocean),
+            docker: docker::settings(docker),
+        })
     }
 
     /// Returns whether all settings of a cloud are known.
@@ -57,7 +67,7 @@ impl CloudSettings {
         match cloud {
             ProviderType::Aws => self.aws.is_some(),
             ProviderType::DigitalOcean => self.digitalocean.is_some(),
-ProviderType::Docker => self.docker.is_some(),
+            ProviderType::Docker => self.docker.is_some(),
         }
     }
 
@@ -66,8 +76,10 @@ ProviderType::Docker => self.docker.is_some(),
         let Connectors { aws, digitalocean, docker } = self.connectors;
         let connecting = match cloud_region.provider_type {
             ProviderType::Aws => aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default())),
-            ProviderType::DigitalOcean => digitalocean.map(|connect| connect(cloud_region, self.digitalocean.clone().unwrap_or_default())),
-ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
+            ProviderType::DigitalOcean => {
+                digitalocean.map(|connect| connect(cloud_region, self.digitalocean.clone().unwrap_or_default()))
+            }
+            ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
         };
         let connecting = connecting.ok_or_else(|| not_included(cloud_region.provider_type))?;
         connecting.await.map_err(|error| diagnostics::read_error(summary, &error))
@@ -114,7 +126,7 @@ mod tests {
     async fn connects_only_to_the_clouds_of_the_build() {
         let connectors = Connectors {
             aws: None,
-digitalocean: None,
+            digitalocean: None,
             docker: Some(|_, _| Box::pin(async { Err(Error::Settings { setting: "host", message: "it is empty".to_owned() }) })),
         };
         let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null).unwrap();

@@ -21,7 +21,8 @@ use super::validators;
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionModel {
     /// Name of the region: lower-case letters, digits and hyphens, at most 24 characters. On AWS, `nyc1`, `sfo1` and `lon1` stand
-    /// for `us-east-1`, `us-west-1` and `eu-west-2`. On DigitalOcean, `sfo1` stands for `sfo3`. For other names, set `provider_region`.
+    /// for `us-east-1`, `us-west-1` and `eu-west-2`. On DigitalOcean, `sfo1` stands for `sfo3`. For other names, set
+    /// `provider_region`.
     #[attr(required, requires_replace, validate = validators::name)]
     pub(crate) name: Value<String>,
     /// Cloud to create the region on: `aws`, `digitalocean` or `docker`.
@@ -153,7 +154,8 @@ pub(crate) struct Dns {
     /// `health_check` fails. Defaults to a record without failover. Only supported on AWS.
     #[attr(optional, validate = validators::failover)]
     pub(crate) failover: Value<String>,
-    /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the record does not use it. Only supported on AWS.
+    /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the record does not use it. Only
+    /// supported on AWS.
     #[block]
     pub(crate) health_check: Value<HealthCheck>,
 }

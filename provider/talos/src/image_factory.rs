@@ -95,7 +95,12 @@ impl ImageFactory {
     }
 
     /// Downloads a disk image. `file` is `PLATFORM-ARCHITECTURE.FORMAT`, with Talos' name of the cloud.
-    pub async fn disk_image(&self, schematic: &str, version: &TalosVersion, file: &str) -> Result<BoxStream<'static, Result<Bytes, Error>>, Error> {
+    pub async fn disk_image(
+        &self,
+        schematic: &str,
+        version: &TalosVersion,
+        file: &str,
+    ) -> Result<BoxStream<'static, Result<Bytes, Error>>, Error> {
         http::download(&self.host, &image_path(schematic, version, file), BUILD_TIMEOUT).await
     }
 
@@ -110,7 +115,7 @@ impl ImageFactory {
 }
 
 fn image_path(schematic: &str, version: &TalosVersion, file: &str) -> String {
-format!("/image/{schematic}/{version}/{file}")
+    format!("/image/{schematic}/{version}/{file}")
 }
 
 fn only_extensions(schematic: &Json) -> Option<BTreeSet<String>> {

@@ -17,9 +17,9 @@ use super::error::Error;
 use super::wire::parameters::Parameters;
 use super::wire::request::Request;
 use super::wire::response::{AwsError, Response};
-use crate::xml::Element;
 use crate::python::LIMIT;
 use crate::python::fork_server::{MOTO as SERVER, read_address};
+use crate::xml::Element;
 
 /// A running server.
 pub(crate) struct Moto {

@@ -88,10 +88,12 @@ const ROUTES: &[Route] = &[
 
 /// Returns the operation, and the parameters in the path.
 pub(super) fn route<'a>(method: &str, path: &'a str) -> Option<(&'static Route, Vec<&'a str>)> {
-    ROUTES.iter().filter(|route| route.method == method && route.path.split('/').count() == path.split('/').count()).find_map(|route| {
-        let different = route.path.split('/').zip(path.split('/')).filter(|(expected, actual)| expected != actual);
-        Some((route, different.map(|(expected, actual)| expected.starts_with('{').then_some(actual)).collect::<Option<_>>()?))
-    })
+    ROUTES.iter().filter(|route| route.method == method && route.path.split('/').count() == path.split('/').count()).find_map(
+        |route| {
+            let different = route.path.split('/').zip(path.split('/')).filter(|(expected, actual)| expected != actual);
+            Some((route, different.map(|(expected, actual)| expected.starts_with('{').then_some(actual)).collect::<Option<_>>()?))
+        },
+    )
 }
 
 impl Route {
@@ -116,7 +118,8 @@ impl Route {
     }
 
     fn page(&self, state: &State, request: &Request<'_>, all: &[Json]) -> Json {
-        let number = |name: &str, default: usize| request.query.get(name).and_then(|text| text.parse().ok()).unwrap_or(default).max(1);
+        let number =
+            |name: &str, default: usize| request.query.get(name).and_then(|text| text.parse().ok()).unwrap_or(default).max(1);
         let (page, size) = (number("page", 1), number("per_page", 20).min(state.config.page_size));
         let mut links = json!({});
         if page * size < all.len() {

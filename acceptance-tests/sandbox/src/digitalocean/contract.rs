@@ -66,7 +66,9 @@ impl Contract {
         if value.is_null() && schema["nullable"] == true {
             return Ok(known);
         }
-        if let Some((keyword, limit)) = schema.as_object().into_iter().flatten().find(|(keyword, limit)| !allows(keyword, limit, value)) {
+        if let Some((keyword, limit)) =
+            schema.as_object().into_iter().flatten().find(|(keyword, limit)| !allows(keyword, limit, value))
+        {
             return Err(format!("breaks `{keyword}: {limit}`"));
         }
         for (name, property) in schema["properties"].as_object().into_iter().flatten() {
@@ -124,7 +126,14 @@ mod tests {
         let alternative = |name: &str| json!({ "required": [name], "properties": { name: { "items": { "maximum": 2 } } } });
         let schema = json!({ "allOf": [{ "$ref": "#/named" }], "oneOf": [alternative("a"), alternative("b")] });
         assert_eq!(contract.check(&schema, &json!({ "name": "x", "a": [2] })), Ok(()));
-        for wrong in [json!({}), json!({ "a": [], "b": [] }), json!({ "a": [3] }), json!({ "a": [], "name": "X" }), json!({ "a": [], "name": null }), json!({ "a": [], "nmae": "x" })] {
+        for wrong in [
+            json!({}),
+            json!({ "a": [], "b": [] }),
+            json!({ "a": [3] }),
+            json!({ "a": [], "name": "X" }),
+            json!({ "a": [], "name": null }),
+            json!({ "a": [], "nmae": "x" }),
+        ] {
             assert!(contract.check(&schema, &wrong).is_err(), "{wrong}");
         }
     }

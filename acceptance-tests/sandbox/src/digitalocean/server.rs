@@ -42,7 +42,8 @@ impl Server {
     async fn handle(self: Arc<Self>, request: Request<Incoming>) -> io::Result<Response<Full<Bytes>>> {
         let (parts, body) = request.into_parts();
         let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
-        let pairs = parts.uri.query().unwrap_or_default().split_terminator('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+        let pairs =
+            parts.uri.query().unwrap_or_default().split_terminator('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         let query: Query = pairs.map(|(name, value)| (decode(name), decode(value))).collect();
         let (ticket, response) = match spaces::Request::parse(&parts, &query, &body) {
             Some(request) => self.spaces(&request).await,
@@ -55,7 +56,8 @@ impl Server {
     }
 
     async fn spaces(&self, request: &spaces::Request<'_>) -> Handled {
-        let ticket = self.ledger.begin(Plane::Cloud, "spaces", request.action(), json!({ "Bucket": request.bucket, "Key": request.key }));
+        let ticket =
+            self.ledger.begin(Plane::Cloud, "spaces", request.action(), json!({ "Bucket": request.bucket, "Key": request.key }));
         let result = match ticket.fault().await {
             Some(fault) => Err(refusal(fault, Refusal::new(503, "SlowDown", ""))),
             None => spaces::execute(&mut self.state.lock(), request),
@@ -78,7 +80,8 @@ impl Server {
 
         let mut state = self.state.lock();
         let result = fault.map_or_else(|| admit(&mut state, parts), |fault| Err(refusal(fault, throttled()))).and_then(|()| {
-            let (route, ids) = route.ok_or_else(|| Refusal::new(400, "not_in_sandbox", "The sandbox does not have this call."))?;
+            let (route, ids) =
+                route.ok_or_else(|| Refusal::new(400, "not_in_sandbox", "The sandbox does not have this call."))?;
             let response = route.execute(&mut state, &api::Request { ids, query, body })?;
             if let Some(id) = response[route.kind].get("id") {
                 ticket.note("ResourceId", id_text(id));

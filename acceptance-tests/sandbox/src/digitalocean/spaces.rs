@@ -34,19 +34,24 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
         "CreateBucket" if state.buckets.contains_key(&request.bucket) => return refuse(409, "BucketAlreadyExists"),
         "CreateBucket" if !(3..=63).contains(&request.bucket.len()) => return refuse(400, "InvalidBucketName"),
         "CreateBucket" => {
-            state.buckets.insert(request.bucket.clone(), Bucket { region: request.region.clone(), is_public, ..Bucket::default() });
+            state
+                .buckets
+                .insert(request.bucket.clone(), Bucket { region: request.region.clone(), is_public, ..Bucket::default() });
             return Ok(Response::default());
         }
         _ => {}
     }
-    let Some(bucket) = state.buckets.get_mut(&request.bucket).filter(|bucket| bucket.region == request.region) else { return refuse(404, "NoSuchBucket") };
+    let Some(bucket) = state.buckets.get_mut(&request.bucket).filter(|bucket| bucket.region == request.region) else {
+        return refuse(404, "NoSuchBucket");
+    };
     match request.action() {
         "HeadBucket" => {}
         "DeleteBucket" if !bucket.objects.is_empty() || !bucket.uploads.is_empty() => return refuse(409, "BucketNotEmpty"),
         "DeleteBucket" => drop(state.buckets.remove(&request.bucket)),
         "PutBucketAcl" => bucket.is_public = is_public,
         "GetBucketAcl" => {
-            let (field, grantee) = if bucket.is_public { ("URI", "http://acs.amazonaws.com/groups/global/AllUsers") } else { ("ID", "1") };
+            let (field, grantee) =
+                if bucket.is_public { ("URI", "http://acs.amazonaws.com/groups/global/AllUsers") } else { ("ID", "1") };
             let grant = Element::new("Grant").node(Element::new("Grantee").leaf(field, grantee));
             return Ok(xml(&Element::new("AccessControlPolicy").node(Element::new("AccessControlList").node(grant))));
         }
@@ -55,10 +60,15 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
             let root = Element::new("VersioningConfiguration");
             return Ok(xml(&if bucket.is_versioned { root.leaf("Status", "Enabled") } else { root }));
         }
-        "PutBucketLifecycleConfiguration" if !request.document()?.all("Transition").is_empty() => return refuse(400, "NotImplemented"),
+        "PutBucketLifecycleConfiguration" if !request.document()?.all("Transition").is_empty() => {
+            return refuse(400, "NotImplemented");
+        }
         "PutBucketLifecycleConfiguration" => bucket.lifecycle = Some(request.body.clone()),
         "GetBucketLifecycleConfiguration" => {
-            return bucket.lifecycle.clone().map_or_else(|| refuse(404, "NoSuchLifecycleConfiguration"), |rules| Ok(Response::new(rules)));
+            return bucket
+                .lifecycle
+                .clone()
+                .map_or_else(|| refuse(404, "NoSuchLifecycleConfiguration"), |rules| Ok(Response::new(rules)));
         }
         _ => return objects::execute(bucket, request, state.config.page_size),
     }

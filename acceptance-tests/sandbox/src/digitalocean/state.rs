@@ -34,7 +34,15 @@ pub struct Config {
 
 impl Default for Config {
     fn default() -> Self {
-        Self { runs_nodes: true, change_time: Duration::from_millis(100), listing_delay: Duration::from_millis(30), page_size: 200, rate_limit: (250, Duration::from_secs(2)), droplet_limit: None, failing_kind: None }
+        Self {
+            runs_nodes: true,
+            change_time: Duration::from_millis(100),
+            listing_delay: Duration::from_millis(30),
+            page_size: 200,
+            rate_limit: (250, Duration::from_secs(2)),
+            droplet_limit: None,
+            failing_kind: None,
+        }
     }
 }
 
@@ -103,7 +111,21 @@ pub(super) struct State {
 
 impl State {
     pub(super) fn new(config: Config, host: Arc<dyn InstanceHost>, schematics: Schematics, load_balancer_base: Ipv4Addr) -> Self {
-        Self { config, host, schematics, load_balancer_base, objects: BTreeMap::new(), unlisted: BTreeSet::new(), image_contents: BTreeMap::new(), busy_vpcs: BTreeMap::new(), buckets: BTreeMap::new(), recent_calls: VecDeque::new(), violations: Vec::new(), pending: Vec::new(), last_number: 1 }
+        Self {
+            config,
+            host,
+            schematics,
+            load_balancer_base,
+            objects: BTreeMap::new(),
+            unlisted: BTreeSet::new(),
+            image_contents: BTreeMap::new(),
+            busy_vpcs: BTreeMap::new(),
+            buckets: BTreeMap::new(),
+            recent_calls: VecDeque::new(),
+            violations: Vec::new(),
+            pending: Vec::new(),
+            last_number: 1,
+        }
     }
 
     /// Returns a small number that was not used before, for IDs and addresses.

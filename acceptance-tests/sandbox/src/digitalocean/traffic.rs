@@ -72,13 +72,18 @@ fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
         let Ok(address) = text(&balancer["ip"]).parse::<Ipv4Addr>() else { continue };
         let reach = |droplet: &Json, port: &Json| {
             let private_ip = text(&droplet["networks"]["v4"][1]["ip_address"]).parse().ok()?;
-            allows_load_balancer(state, droplet, &balancer["id"], number(port)).then(|| SocketAddrV4::new(private_ip, number(port)))
+            allows_load_balancer(state, droplet, &balancer["id"], number(port))
+                .then(|| SocketAddrV4::new(private_ip, number(port)))
         };
-        let is_target = |droplet: &&Json| items(&droplet["tags"]).contains(&balancer["tag"]) && droplet["vpc_uuid"] == balancer["vpc_uuid"];
+        let is_target =
+            |droplet: &&Json| items(&droplet["tags"]).contains(&balancer["tag"]) && droplet["vpc_uuid"] == balancer["vpc_uuid"];
         for rule in items(&balancer["forwarding_rules"]) {
             // All ports share one health check (API).
             let targets = state.all("droplet").filter(is_target).filter_map(|droplet| {
-                Some((reach(droplet, &balancer["health_check"]["port"])?, reach(droplet, &rule["target_port"]).map_or(Route::Lost, Route::To)))
+                Some((
+                    reach(droplet, &balancer["health_check"]["port"])?,
+                    reach(droplet, &rule["target_port"]).map_or(Route::Lost, Route::To),
+                ))
             });
             let port = Port { firewall: balancer["firewall"].clone(), targets: targets.collect() };
             ports.insert(SocketAddrV4::new(address, number(&rule["entry_port"])), port);

@@ -33,12 +33,31 @@ pub(crate) enum Sandbox {
 }
 
 impl Sandbox {
-pub(crate) fn ledger(&self) -> &Ledger { match self { Self::Aws(sandbox) => sandbox.ledger(), Self::DigitalOcean(sandbox) => sandbox.ledger(), } }
+    pub(crate) fn ledger(&self) -> &Ledger {
+        match self {
+            Self::Aws(sandbox) => sandbox.ledger(),
+            Self::DigitalOcean(sandbox) => sandbox.ledger(),
+        }
+    }
 
-pub(crate) fn env(&self) -> Vec<(String, String)> { match self { Self::Aws(sandbox) => sandbox.env(), Self::DigitalOcean(sandbox) => sandbox.env(), } }
+    pub(crate) fn env(&self) -> Vec<(String, String)> {
+        match self {
+            Self::Aws(sandbox) => sandbox.env(),
+            Self::DigitalOcean(sandbox) => sandbox.env(),
+        }
+    }
 
-pub(crate) fn vpc_cidr(&self) -> String { match self { Self::Aws(sandbox) => sandbox.vpc_cidr().to_string(), Self::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(), } }
+    pub(crate) fn vpc_cidr(&self) -> String {
+        match self {
+            Self::Aws(sandbox) => sandbox.vpc_cidr().to_string(),
+            Self::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(),
+        }
+    }
 
-pub(crate) async fn inventory(&self) -> Result<Vec<Object>, Error> { match self { Self::Aws(sandbox) => sandbox.inventory().await, Self::DigitalOcean(sandbox) => Ok(sandbox.inventory()), } }
-
+    pub(crate) async fn inventory(&self) -> Result<Vec<Object>, Error> {
+        match self {
+            Self::Aws(sandbox) => sandbox.inventory().await,
+            Self::DigitalOcean(sandbox) => Ok(sandbox.inventory()),
+        }
+    }
 }

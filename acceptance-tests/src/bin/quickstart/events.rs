@@ -41,10 +41,10 @@ impl Events {
             "CreateTargetGroup" => ("target group", detail("Name").to_owned()),
             "RunInstances" => ("instance", name_tag(&call.detail)),
             "CreateBucket" => ("bucket", detail("Bucket").to_owned()),
-"POST /v2/vpcs" => ("VPC", detail("Name").to_owned()),
-"POST /v2/firewalls" => ("firewall", detail("Name").to_owned()),
-"POST /v2/droplets" => ("Droplet", detail("Name").to_owned()),
-"POST /v2/images" => ("Talos image", String::new()),
+            "POST /v2/vpcs" => ("VPC", detail("Name").to_owned()),
+            "POST /v2/firewalls" => ("firewall", detail("Name").to_owned()),
+            "POST /v2/droplets" => ("Droplet", detail("Name").to_owned()),
+            "POST /v2/images" => ("Talos image", String::new()),
             "CreateListener" => return vec![format!("+ listener on port {}", detail("Port"))],
             "PutBucketVersioning" => return vec!["~ bucket versioning".to_owned()],
             "PutBucketEncryption" => return vec!["~ bucket encryption".to_owned()],
@@ -74,7 +74,7 @@ impl Events {
             "DeleteTargetGroup" => "TargetGroupArn",
             "DeleteBucket" => "Bucket",
             "TerminateInstances" => "InstanceId.",
-_ if action.starts_with("DELETE /v2/") => "ResourceId",
+            _ if action.starts_with("DELETE /v2/") => "ResourceId",
             _ => return Vec::new(),
         };
         let ids = detail.as_object().into_iter().flatten().filter(|(name, _)| name.starts_with(parameter));

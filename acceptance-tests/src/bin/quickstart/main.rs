@@ -51,18 +51,23 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     console.text(format!(
         "{} will create a region with a Kubernetes cluster, scale the cluster, and destroy everything again.\n\
          {} and the nodes are simulated on this computer: you need no cloud account.",
-tool.name(), options.cloud.name()
+        tool.name(),
+        options.cloud.name()
     ));
 
     console.heading("Start the sandbox");
-    console.step(match options.cloud { Cloud::Aws => "Starting the sandbox (the first start installs moto)...", Cloud::DigitalOcean => "Starting the sandbox...", });
+    console.step(match options.cloud {
+        Cloud::Aws => "Starting the sandbox (the first start installs moto)...",
+        Cloud::DigitalOcean => "Starting the sandbox...",
+    });
     let sandbox = options.cloud.start().await?;
     console.complete(format!("Sandbox ready, with network {}", sandbox.vpc_cidr()));
 
     let mut workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
     workspace.copy_from(&repository().join("examples/quickstart"))?;
-    let variables = format!("provider_type = {:?}\ncidr_block    = {:?}\n", options.cloud.name().to_lowercase(), sandbox.vpc_cidr());
-workspace.write("terraform.tfvars", &variables)?;
+    let variables =
+        format!("provider_type = {:?}\ncidr_block    = {:?}\n", options.cloud.name().to_lowercase(), sandbox.vpc_cidr());
+    workspace.write("terraform.tfvars", &variables)?;
     workspace.set(LOG, "INFO");
     let mut terraform = Terraform { console, progress: Progress::new(console, sandbox.ledger()), workspace };
 

@@ -14,8 +14,8 @@ Environment:
 #[command(name = "quickstart", after_help = ENVIRONMENT)]
 pub(crate) struct Options {
     /// Cloud to simulate
-#[arg(long, default_value = "digitalocean")]
-pub(crate) cloud: Cloud,
+    #[arg(long, default_value = "digitalocean")]
+    pub(crate) cloud: Cloud,
     /// Keep the region running until Ctrl-C
     #[arg(long)]
     pub(crate) keep: bool,
@@ -42,7 +42,11 @@ mod tests {
             (true, None, true),
             (true, Some("0"), true),
         ] {
-            assert_eq!(Options { cloud: Cloud::Aws, keep: option }.with_env(variable).keep, keep, "--keep={option} KEEP={variable:?}");
+            assert_eq!(
+                Options { cloud: Cloud::Aws, keep: option }.with_env(variable).keep,
+                keep,
+                "--keep={option} KEEP={variable:?}"
+            );
         }
     }
 }

@@ -52,8 +52,7 @@ async fn stops_at_the_first_node(kind: Kind, patch: &Json, pod: &str, reason: &s
     let workspace = create_cluster(kind, &world).await;
     let first = instance(&cluster(&workspace).await, "control-plane-0");
 
-    let broken = world.cluster()
-        .with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
+    let broken = world.cluster().with_cluster(|it| it.control_plane_extra = format!("config_patches = [jsonencode({patch})]"));
     workspace.write("main.tf", &broken.hcl()).unwrap();
     let before = world.ledger().newest();
     for _ in 0..2 {

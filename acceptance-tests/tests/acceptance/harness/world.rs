@@ -54,7 +54,7 @@ pub(crate) struct World {
 
 enum Stage {
     Aws(Sandbox),
-DigitalOcean(digitalocean::Sandbox),
+    DigitalOcean(digitalocean::Sandbox),
     Docker(Engine),
 }
 
@@ -83,8 +83,10 @@ impl World {
     pub(crate) async fn start_on(cloud: Cloud) -> Self {
         match cloud {
             Cloud::Aws => Self::start_with(SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() }).await,
-Cloud::DigitalOcean => { test_support::tool("machinery", "machinery");
-Self { stage: Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Config::default()).await.unwrap()) } }
+            Cloud::DigitalOcean => {
+                test_support::tool("machinery", "machinery");
+                Self { stage: Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Config::default()).await.unwrap()) }
+            }
             Cloud::Docker => Self { stage: Stage::Docker(Engine::open()) },
         }
     }
@@ -119,7 +121,7 @@ Self { stage: Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Con
     pub(crate) fn ledger(&self) -> &Ledger {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.ledger(),
-Stage::DigitalOcean(sandbox) => sandbox.ledger(),
+            Stage::DigitalOcean(sandbox) => sandbox.ledger(),
             Stage::Docker(engine) => engine.way.ledger(),
         }
     }
@@ -128,7 +130,7 @@ Stage::DigitalOcean(sandbox) => sandbox.ledger(),
     pub(crate) fn nodes(&self) -> Option<&NodeHost> {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.nodes(),
-Stage::DigitalOcean(sandbox) => Some(sandbox.nodes()),
+            Stage::DigitalOcean(sandbox) => Some(sandbox.nodes()),
             Stage::Docker(engine) => engine.nodes.as_ref(),
         }
     }
@@ -137,7 +139,7 @@ Stage::DigitalOcean(sandbox) => Some(sandbox.nodes()),
     pub(crate) fn cidr(&self) -> String {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.vpc_cidr().to_string(),
-Stage::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(),
+            Stage::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(),
             Stage::Docker(engine) => engine.cidr(),
         }
     }
@@ -146,7 +148,7 @@ Stage::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(),
     pub(crate) fn region(&self) -> Configuration {
         match &self.stage {
             Stage::Aws(_) => Configuration::region(self.cidr()),
-Stage::DigitalOcean(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "digitalocean".to_owned()),
+            Stage::DigitalOcean(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "digitalocean".to_owned()),
             Stage::Docker(engine) => engine.region(),
         }
     }
@@ -168,7 +170,7 @@ Stage::DigitalOcean(_) => Configuration::region(self.cidr()).with(|it| it.provid
     pub(crate) fn workspace(&self, kind: Kind, configuration: &Configuration) -> Workspace {
         let env = match &self.stage {
             Stage::Aws(sandbox) => sandbox.env(),
-Stage::DigitalOcean(sandbox) => sandbox.env(),
+            Stage::DigitalOcean(sandbox) => sandbox.env(),
             Stage::Docker(engine) => engine.env(),
         };
         let mut workspace = Workspace::new(tool(kind), Install::Override, env).unwrap();
@@ -184,7 +186,8 @@ Stage::DigitalOcean(sandbox) => sandbox.env(),
 
     /// Returns the provider's setting for the Image Factory of the sandbox.
     pub(crate) fn image_factory_setting(&self) -> String {
-        let host = if let Stage::DigitalOcean(sandbox) = &self.stage { sandbox.image_factory() } else { self.aws().image_factory() };
+        let host =
+            if let Stage::DigitalOcean(sandbox) = &self.stage { sandbox.image_factory() } else { self.aws().image_factory() };
         format!("image_factory = \"{host}\"")
     }
 
@@ -199,7 +202,9 @@ Stage::DigitalOcean(sandbox) => sandbox.env(),
     /// Stops an instance out of band.
     pub(crate) async fn stop_instance(&self, id: &str) {
         match &self.stage {
-            Stage::DigitalOcean(sandbox) => { sandbox.call("POST", &format!("/v2/droplets/{id}/actions"), &json!({ "type": "power_off" })).unwrap(); }
+            Stage::DigitalOcean(sandbox) => {
+                sandbox.call("POST", &format!("/v2/droplets/{id}/actions"), &json!({ "type": "power_off" })).unwrap();
+            }
             _ => assertions::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])")).await,
         }
     }
@@ -209,7 +214,9 @@ Stage::DigitalOcean(sandbox) => sandbox.env(),
         let inventory = self.inventory().await;
         let id = &inventory.of("load-balancer").into_iter().find(|balancer| balancer.name.contains("-api")).unwrap().id;
         match &self.stage {
-            Stage::DigitalOcean(sandbox) => drop(sandbox.call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null).unwrap()),
+            Stage::DigitalOcean(sandbox) => {
+                drop(sandbox.call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null).unwrap())
+            }
             _ => assertions::balancers(self, &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')")).await,
         }
     }
@@ -228,7 +235,7 @@ Stage::DigitalOcean(sandbox) => sandbox.env(),
     pub(crate) async fn inventory(&self) -> Inventory {
         Inventory(match &self.stage {
             Stage::Aws(sandbox) => sandbox.inventory().await.unwrap(),
-Stage::DigitalOcean(sandbox) => sandbox.inventory(),
+            Stage::DigitalOcean(sandbox) => sandbox.inventory(),
             Stage::Docker(engine) => engine.way.inventory(&engine.environment()).await.unwrap(),
         })
     }
@@ -258,7 +265,9 @@ Stage::DigitalOcean(sandbox) => sandbox.inventory(),
     pub(crate) async fn assert_empty(&self) {
         self.assert_valid_nodes();
         let inventory = self.inventory().await;
-if let Stage::DigitalOcean(sandbox) = &self.stage { assert_eq!(sandbox.violations(), Vec::<String>::new()); }
+        if let Stage::DigitalOcean(sandbox) = &self.stage {
+            assert_eq!(sandbox.violations(), Vec::<String>::new());
+        }
         assert!(inventory.0.is_empty(), "resources are left in the cloud: {:#?}", inventory.0);
     }
 

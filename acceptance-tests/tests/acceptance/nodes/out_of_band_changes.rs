@@ -86,8 +86,7 @@ async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Ki
 #[acceptance(every_cloud)]
 async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
     let world = World::start().await;
-    let configuration =
-        world.cluster().with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
+    let configuration = world.cluster().with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let machines = world.inventory().await.machines();

@@ -46,7 +46,8 @@ const EVERYTHING: &str = r#"
 "#;
 
 fn everything(world: &World) -> Configuration {
-    world.cluster()
+    world
+        .cluster()
         .with(|it| it.provider_extra = "default_tags = { team = \"platform\" }".to_owned())
         .with_cluster(|it| it.extra = in_documents(EVERYTHING))
 }

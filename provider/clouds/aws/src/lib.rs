@@ -49,11 +49,11 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use clouds::aws::AwsSettings;
 use clouds::{
-    AnchorApi, DnsApi, UserDataApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
-    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec,
+    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
+    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi,
     ExistingNetwork, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType, NetworkCheck, ObjectApi, OwnershipId,
     Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TargetHealth, TokenIssuer, TokenIssuerApi,
-    TokenIssuerSpec, Topology, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
+    TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
 };
 use zeroize::Zeroizing;
 
@@ -216,7 +216,6 @@ impl DnsApi for Aws {
     async fn dns_zone(&self, zone: &str) -> Result<clouds::DnsZone> {
         region::dns_zone(self, zone).await
     }
-
 }
 
 #[async_trait]
@@ -228,7 +227,6 @@ impl UserDataApi for Aws {
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
         cluster::user_data::read(self, machine_id).await
     }
-
 }
 
 #[async_trait]

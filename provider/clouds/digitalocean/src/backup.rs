@@ -66,7 +66,8 @@ impl ObjectApi for DigitalOcean {
         let mut regions: Vec<&str> = descriptor.regions.iter().map(|region| (descriptor.bucket_region)(region)).collect();
         regions.dedup();
         regions.sort_by_key(|region| *region != (descriptor.bucket_region)(self.region()));
-        let mut error = Error::NotFound { object: format!("bucket `{name}`"), message: "the team has no bucket with this name".to_owned() };
+        let mut error =
+            Error::NotFound { object: format!("bucket `{name}`"), message: "the team has no bucket with this name".to_owned() };
         for region in regions {
             let bucket = self.spaces.in_region(region)?.bucket(name);
             match bucket.is_own().await {

@@ -26,7 +26,9 @@ pub(crate) struct DigitalOcean {
 
 impl DigitalOcean {
     pub(crate) fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
-        let token = settings.token.or_else(|| variable("DIGITALOCEAN_TOKEN").or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN")).map(Zeroizing::new));
+        let token = settings
+            .token
+            .or_else(|| variable("DIGITALOCEAN_TOKEN").or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN")).map(Zeroizing::new));
         let id = settings.spaces_access_id.or_else(|| variable("SPACES_ACCESS_KEY_ID"));
         let secret = settings.spaces_secret_key.or_else(|| variable("SPACES_SECRET_ACCESS_KEY").map(Zeroizing::new));
         let sources = [

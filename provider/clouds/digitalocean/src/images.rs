@@ -33,7 +33,12 @@ impl From<Image> for clouds::Image {
 
 #[async_trait]
 impl DiskImageApi for DigitalOcean {
-    async fn upload_image(&self, cluster: &ClusterRef, spec: &DiskImageSpec, source: &dyn DiskImageSource) -> Result<clouds::Image> {
+    async fn upload_image(
+        &self,
+        cluster: &ClusterRef,
+        spec: &DiskImageSpec,
+        source: &dyn DiskImageSource,
+    ) -> Result<clouds::Image> {
         let name = format!("{}{}-{}", prefix(&cluster.anchor_id), spec.talos_version, spec.schematic);
         let object = format!("the image of Talos {}", spec.talos_version);
         let failed = |message| Error::Failed { operation: Image::CREATE, object: object.clone(), message };
@@ -43,9 +48,12 @@ impl DiskImageApi for DigitalOcean {
             image
         } else {
             let url = source.url().await.map_err(failed)?;
-let body = json!({ "name": name, "url": url, "region": self.region(), "distribution": "Unknown" });
-let image = self.api.create(&name, &body, is_same).await?;
-self.api.watch(LISTING_DELAY, |all: &[Image]| all.iter().find(|one| one.id == image.id).cloned()).await?.unwrap_or(image)
+            let body = json!({ "name": name, "url": url, "region": self.region(), "distribution": "Unknown" });
+            let image = self.api.create(&name, &body, is_same).await?;
+            self.api
+                .watch(LISTING_DELAY, |all: &[Image]| all.iter().find(|one| one.id == image.id).cloned())
+                .await?
+                .unwrap_or(image)
         };
         drop(importing);
         // Not through the list, which need not have a failed image.
@@ -79,7 +87,8 @@ self.api.watch(LISTING_DELAY, |all: &[Image]| all.iter().find(|one| one.id == im
 pub(crate) async fn delete_unused(api: &Api, cluster_id: &str) -> Result<()> {
     let (prefix, tag) = (prefix(cluster_id), naming::tag(cluster_id));
     let droplets = api.filter(FRESH, |droplet: &Droplet| droplet.has_tag(&tag)).await?;
-    let is_unused = |image: &Image| image.name.starts_with(&prefix) && droplets.iter().all(|droplet| droplet.image.id != image.id);
+    let is_unused =
+        |image: &Image| image.name.starts_with(&prefix) && droplets.iter().all(|droplet| droplet.image.id != image.id);
     for image in api.filter(FRESH, is_unused).await? {
         api.delete(&image).await?;
     }
@@ -93,5 +102,8 @@ pub(crate) async fn custom(cloud: &DigitalOcean, id: &str) -> Result<clouds::Ima
         Err(_) => None,
     };
     let is_usable = |image: &Image| image.status == AVAILABLE && image.regions.iter().any(|region| region == cloud.region());
-    image.filter(is_usable).map(Into::into).ok_or_else(|| Error::NotFound { object: format!("image `{id}`"), message: format!("use the numeric ID of a custom image that is available in `{}`", cloud.region()) })
+    image.filter(is_usable).map(Into::into).ok_or_else(|| Error::NotFound {
+        object: format!("image `{id}`"),
+        message: format!("use the numeric ID of a custom image that is available in `{}`", cloud.region()),
+    })
 }

@@ -46,7 +46,8 @@ impl<'a> Balancer<'a> {
 
     /// Either the name or the tag is enough, so that a change of one does not cost the address.
     fn is(&self, existing: &LoadBalancer) -> bool {
-        existing.vpc_uuid == self.vpc.id && (existing.name == self.name() || (existing.tag == self.target_tag() && self.has_rules(existing)))
+        existing.vpc_uuid == self.vpc.id
+            && (existing.name == self.name() || (existing.tag == self.target_tag() && self.has_rules(existing)))
     }
 
     pub(crate) async fn find(&self, api: &Api, max_age: Duration) -> Result<Option<LoadBalancer>> {
@@ -60,20 +61,38 @@ impl<'a> Balancer<'a> {
     }
 
     fn rules(&self) -> [ForwardingRule; 2] {
-        self.ports.map(|(entry_port, target_port)| ForwardingRule { entry_protocol: "tcp".to_owned(), entry_port, target_protocol: "tcp".to_owned(), target_port })
+        self.ports.map(|(entry_port, target_port)| ForwardingRule {
+            entry_protocol: "tcp".to_owned(),
+            entry_port,
+            target_protocol: "tcp".to_owned(),
+            target_port,
+        })
     }
 
     fn has_rules(&self, existing: &LoadBalancer) -> bool {
-        existing.forwarding_rules.len() == self.ports.len() && self.rules().iter().all(|rule| existing.forwarding_rules.contains(rule))
+        existing.forwarding_rules.len() == self.ports.len()
+            && self.rules().iter().all(|rule| existing.forwarding_rules.contains(rule))
     }
 
     fn health_check(&self) -> HealthCheck {
-        HealthCheck { protocol: "tcp".to_owned(), port: self.ports[0].1, check_interval_seconds: CHECK_INTERVAL_SECONDS, response_timeout_seconds: CHECK_INTERVAL_SECONDS, healthy_threshold: THRESHOLD, unhealthy_threshold: THRESHOLD }
+        HealthCheck {
+            protocol: "tcp".to_owned(),
+            port: self.ports[0].1,
+            check_interval_seconds: CHECK_INTERVAL_SECONDS,
+            response_timeout_seconds: CHECK_INTERVAL_SECONDS,
+            healthy_threshold: THRESHOLD,
+            unhealthy_threshold: THRESHOLD,
+        }
     }
 
     /// Returns whether it has the settings that no attribute changes.
     pub(crate) fn is_intact(&self, existing: &LoadBalancer) -> bool {
-        existing.name == self.name() && existing.tag == self.target_tag() && self.has_rules(existing) && existing.health_check == self.health_check() && !existing.enable_proxy_protocol && existing.firewall.deny.iter().all(|entry| entry == EVERYONE)
+        existing.name == self.name()
+            && existing.tag == self.target_tag()
+            && self.has_rules(existing)
+            && existing.health_check == self.health_check()
+            && !existing.enable_proxy_protocol
+            && existing.firewall.deny.iter().all(|entry| entry == EVERYONE)
     }
 
     fn body(&self, lists: &AccessLists) -> Json {
@@ -119,7 +138,9 @@ impl<'a> Balancer<'a> {
     }
 
     async fn wait(&self, api: &Api, existing: &LoadBalancer, is_done: impl Fn(&LoadBalancer) -> bool) -> Result<LoadBalancer> {
-        let current = api.wait(existing, "active", |current| current.status == "errored" || (is_active(current) && is_done(current))).await?;
+        let current = api
+            .wait(existing, "active", |current| current.status == "errored" || (is_active(current) && is_done(current)))
+            .await?;
         if is_active(&current) {
             return Ok(current);
         }
@@ -130,7 +151,11 @@ impl<'a> Balancer<'a> {
         } else {
             "Ask DigitalOcean's support to repair it, or delete it to get one with another address"
         };
-        Err(Error::Failed { operation: LoadBalancer::CREATE, object: format!("load balancer `{}`", current.name), message: format!("its status is `errored`. {next_step}") })
+        Err(Error::Failed {
+            operation: LoadBalancer::CREATE,
+            object: format!("load balancer `{}`", current.name),
+            message: format!("its status is `errored`. {next_step}"),
+        })
     }
 
     pub(crate) async fn delete(&self, api: &Api) -> Result<()> {

@@ -10,7 +10,9 @@ pub(crate) fn vpc(scope: &Scope, provider_region: &str) -> String {
 /// The inverse of [`vpc`].
 pub(crate) fn scope_of(vpc: &str, provider_region: &str) -> Option<Scope> {
     match vpc.split('.').collect::<Vec<_>>()[..] {
-        ["inferadb", environment, region, location] if location == provider_region => Some(Scope { environment: environment.to_owned(), region: region.to_owned() }),
+        ["inferadb", environment, region, location] if location == provider_region => {
+            Some(Scope { environment: environment.to_owned(), region: region.to_owned() })
+        }
         _ => None,
     }
 }

@@ -39,7 +39,14 @@ pub(crate) struct Record {
 
 impl Record {
     pub(crate) fn new(id: &str, name: &str, owner: &OwnershipId, tags: &Tags) -> Self {
-        Self { id: id.to_owned(), name: name.to_owned(), ownership_id: Some(owner.0.clone()), completion: tags::UNFINISHED.to_owned(), protected: false, tags: tags.clone() }
+        Self {
+            id: id.to_owned(),
+            name: name.to_owned(),
+            ownership_id: Some(owner.0.clone()),
+            completion: tags::UNFINISHED.to_owned(),
+            protected: false,
+            tags: tags.clone(),
+        }
     }
 }
 
@@ -93,7 +100,11 @@ impl Records {
                 return Ok(Vec::new());
             }
             let objects = bucket.list(&format!("{}/", tags::kind_name(kind))).await?;
-            Ok(try_join_all(objects.iter().map(|object| read::<Record>(&bucket, &object.key))).await?.into_iter().flatten().collect())
+            Ok(try_join_all(objects.iter().map(|object| read::<Record>(&bucket, &object.key)))
+                .await?
+                .into_iter()
+                .flatten()
+                .collect())
         };
         self.cache(vpc, kind).get(max_age, read_all).await
     }

@@ -24,7 +24,12 @@ pub(crate) struct MachineTag {
 impl MachineTag {
     pub(crate) fn parse(name: &str) -> Option<Self> {
         let ["inferadb", cluster_id, key, version, value] = name.split(':').collect::<Vec<_>>()[..] else { return None };
-        Some(Self { cluster_id: cluster_id.to_owned(), key: format!("{PREFIX}{}", unescape(key)?), version: version.parse().ok()?, value: unescape(value)? })
+        Some(Self {
+            cluster_id: cluster_id.to_owned(),
+            key: format!("{PREFIX}{}", unescape(key)?),
+            version: version.parse().ok()?,
+            value: unescape(value)?,
+        })
     }
 
     pub(crate) fn name(&self) -> String {
@@ -110,7 +115,8 @@ mod tests {
     #[test]
     fn every_value_survives_a_tag() {
         for value in ["", "v1.14", "50:gp3@", "_2e", "Zürich"] {
-            let tag = MachineTag { cluster_id: "a-1".to_owned(), key: format!("{PREFIX}disk"), version: 2, value: value.to_owned() };
+            let tag =
+                MachineTag { cluster_id: "a-1".to_owned(), key: format!("{PREFIX}disk"), version: 2, value: value.to_owned() };
             assert!(tag.name().bytes().all(|c| matches!(c, b'a'..=b'z' | b'0'..=b'9' | b'_' | b':' | b'-')), "{}", tag.name());
             assert_eq!(MachineTag::parse(&tag.name()), Some(tag));
         }

@@ -62,8 +62,15 @@ impl Failure {
 impl From<Failure> for Error {
     fn from(Failure { operation, object, status, code, message }: Failure) -> Self {
         match (status, code.as_str()) {
-            (Some(401), _) => Self::Credentials { operation, object, message, remedy: "Check that the API token is correct and has not expired." },
-            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => Self::Credentials { operation, object, message, remedy: "Check the ID and the secret of the Spaces access key." },
+            (Some(401), _) => Self::Credentials {
+                operation,
+                object,
+                message,
+                remedy: "Check that the API token is correct and has not expired.",
+            },
+            (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
+                Self::Credentials { operation, object, message, remedy: "Check the ID and the secret of the Spaces access key." }
+            }
             (Some(403), _) => Self::Denied { operation, object, message },
             // The API has one code for all requests that it cannot process.
             (Some(422), _) if message.contains(" limit") => Self::Quota { operation, object, message },
@@ -89,7 +96,10 @@ pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
         Some("http") => uri.host().is_some_and(is_loopback),
         _ => false,
     };
-    url.parse().ok().filter(is_safe).ok_or_else(|| Error::Settings { setting, message: format!("`{url}` is not an `https://` URL.") })
+    url.parse()
+        .ok()
+        .filter(is_safe)
+        .ok_or_else(|| Error::Settings { setting, message: format!("`{url}` is not an `https://` URL.") })
 }
 
 /// Pools of connections.
@@ -108,7 +118,11 @@ impl Default for Transport {
 
 impl Transport {
     /// Sends a request until it gets a final response, whatever its status. The error is a message.
-    pub(crate) async fn send(&self, repeat: Repeat, request: &(dyn Fn() -> http::Result<Request<Bytes>> + Sync)) -> Result<Response<Bytes>, String> {
+    pub(crate) async fn send(
+        &self,
+        repeat: Repeat,
+        request: &(dyn Fn() -> http::Result<Request<Bytes>> + Sync),
+    ) -> Result<Response<Bytes>, String> {
         let (started, mut attempts) = (Instant::now(), 0);
         loop {
             attempts += 1;
@@ -147,9 +161,15 @@ impl Transport {
             if let Some(credentials) = proxy.basic_auth() {
                 tunnel = tunnel.with_auth(credentials.clone());
             }
-            self.proxied.get_or_try_init(|| async { with_tls(tunnel).await.map(|tls| builder.build(tls)) }).await?.request(request)
+            self.proxied
+                .get_or_try_init(|| async { with_tls(tunnel).await.map(|tls| builder.build(tls)) })
+                .await?
+                .request(request)
         } else {
-            self.direct.get_or_try_init(|| async { with_tls(connector).await.map(|tls| builder.build(tls)) }).await?.request(request)
+            self.direct
+                .get_or_try_init(|| async { with_tls(connector).await.map(|tls| builder.build(tls)) })
+                .await?
+                .request(request)
         };
         let (parts, body) = response.await?.into_parts();
         Ok(Response::from_parts(parts, Limited::new(body, MAX_RESPONSE_SIZE).collect().await?.to_bytes()))
@@ -191,7 +211,8 @@ mod tests {
     #[test]
     fn waits_as_long_as_the_headers_say() {
         let wait = |headers: &[(&str, u64)]| {
-            let headers: HeaderMap = headers.iter().map(|(name, value)| (name.parse().unwrap(), HeaderValue::from(*value))).collect();
+            let headers: HeaderMap =
+                headers.iter().map(|(name, value)| (name.parse().unwrap(), HeaderValue::from(*value))).collect();
             time_until_reset(&headers, SystemTime::UNIX_EPOCH + Duration::from_secs(1000)).as_secs()
         };
         assert_eq!(wait(&[("retry-after", 7), ("ratelimit-reset", 4000)]), 7);

@@ -39,10 +39,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use clouds::docker::{DockerSettings, REGION};
 use clouds::{
-    AnchorApi, DnsApi, UserDataApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
-    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, Error, Image, IntegrationApi, Machine,
-    MachineApi, MachineSpec, MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind, Result,
-    TargetHealth, TokenIssuerApi, UserDataTooLarge, VolumePolicy,
+    AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
+    ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DnsApi, Error, Image, IntegrationApi,
+    Machine, MachineApi, MachineSpec, MachineType, ObjectApi, OwnershipId, RegionApi, RegionSpec, RegionState, ResourceKind,
+    Result, TargetHealth, TokenIssuerApi, UserDataApi, UserDataTooLarge, VolumePolicy,
 };
 use ipnet::Ipv4Net;
 use zeroize::Zeroizing;
@@ -154,7 +154,6 @@ impl DnsApi for Docker {
     async fn check_dns_zone(&self, zone: &str) -> Result<()> {
         Err(region::no_dns(zone))
     }
-
 }
 
 #[async_trait]
@@ -166,7 +165,6 @@ impl UserDataApi for Docker {
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
         machines::user_data(self, machine_id).await
     }
-
 }
 
 #[async_trait]

@@ -3,8 +3,7 @@
 use super::controller::CLOUD_CONTROLLER;
 use crate::capabilities::{Capabilities, Support};
 use crate::descriptor::{
-    AccountIdFormat, ArchiveClass, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits, TagRules,
-    TalosInstaller,
+    AccountIdFormat, ArchiveClass, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
 };
 use crate::{Alias, ProviderType};
 
@@ -46,13 +45,13 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     machine_type_aliases: MACHINE_TYPE_ALIASES,
     capabilities: Capabilities {
         dns: Support::Supported,
-dns_failover: Support::Supported,
-firewall: Support::Supported,
+        dns_failover: Support::Supported,
+        firewall: Support::Supported,
         separate_api_firewalls: Support::Supported,
-durable_backups: Support::Supported,
+        durable_backups: Support::Supported,
         backup_archive: Support::Supported,
-backup_replicas: Support::Supported,
-bucket_security: Support::Supported,
+        backup_replicas: Support::Supported,
+        bucket_security: Support::Supported,
         existing_networks: Support::Supported,
         private_topology: Support::Supported,
         published_ports: Support::Unsupported("Load balancers on AWS have their own addresses and listen on ports 80 and 443."),
@@ -105,8 +104,8 @@ bucket_security: Support::Supported,
     // (`tools/cloud-image-uploader/options.go` in siderolabs/talos).
     talos_installer: Some(TalosInstaller {
         platform: "aws",
-image_format: "raw.xz",
-has_published_images: true,
+        image_format: "raw.xz",
+        has_published_images: true,
         official_schematic: "10e276a06c1f86b182757a962258ac00655d3425e5957f617bdc82f06894e39b",
         official_extensions: &["siderolabs/ecr-credential-provider"],
     }),

@@ -12,7 +12,8 @@ pub const TOOL_PREFIXES: [&str; 2] = ["com.docker.", "desktop.docker."];
 const MACHINE_TYPE_ALIASES: &[Alias] = &[("small", "2cpu-2gib"), ("medium", "2cpu-4gib"), ("large", "4cpu-8gib")];
 
 const NO_DNS: Support = Support::Unsupported("Docker has no public DNS.");
-const NO_FIREWALL: Support = Support::Unsupported("Docker publishes ports on the host, where everyone who can reach the host can use them.");
+const NO_FIREWALL: Support =
+    Support::Unsupported("Docker publishes ports on the host, where everyone who can reach the host can use them.");
 const NO_DURABLE_BACKUPS: Support = Support::Unsupported(
     "On Docker, a backup store is a container with one volume: it has no TLS, encryption, versioning, lifecycle rules \
      or replicas. Everyone who can use the Docker engine can read its keys.",

@@ -41,7 +41,15 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
 /// Refuses attributes that the cloud does not support.
 fn check_capabilities(cloud: ProviderType, config: &BackupModel, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
-for (support, is_set, attribute) in [(supported.durable_backups, !config.noncurrent_days.is_null(), path!("noncurrent_days")),(supported.durable_backups, !config.abort_incomplete_days.is_null(), path!("abort_incomplete_days")),(supported.backup_archive, !config.archive_after_days.is_null(), path!("archive_after_days")),(supported.durable_backups, !config.retention_days.is_null(), path!("retention_days")),(supported.backup_replicas, !config.replica.is_null(), path!("replica")),] { capabilities::check(cloud, support, [(is_set, attribute)], diagnostics); }
+    for (support, is_set, attribute) in [
+        (supported.durable_backups, !config.noncurrent_days.is_null(), path!("noncurrent_days")),
+        (supported.durable_backups, !config.abort_incomplete_days.is_null(), path!("abort_incomplete_days")),
+        (supported.backup_archive, !config.archive_after_days.is_null(), path!("archive_after_days")),
+        (supported.durable_backups, !config.retention_days.is_null(), path!("retention_days")),
+        (supported.backup_replicas, !config.replica.is_null(), path!("replica")),
+    ] {
+        capabilities::check(cloud, support, [(is_set, attribute)], diagnostics);
+    }
 }
 
 /// Refuses to destroy or replace a backup store with `deletion_protection`.

@@ -56,7 +56,8 @@ impl FactoryImage<'_> {
     /// Returns the Image Factory, once it has the schematic.
     async fn factory(&self) -> Result<ImageFactory, String> {
         let created = self.region_context.create_schematic(self.spec).await;
-        created.map_err(|errors| errors.into_iter().map(|error| error.detail_text().to_owned()).collect::<Vec<_>>().join("\n"))?;
+        created
+            .map_err(|errors| errors.into_iter().map(|error| error.detail_text().to_owned()).collect::<Vec<_>>().join("\n"))?;
         Ok(ImageFactory::new(&self.region_context.image_factory))
     }
 }
@@ -84,8 +85,8 @@ impl Run<'_> {
             return Err(Diagnostic::error(summary).detail("Choose another `machine_type`.").into());
         };
         let version = spec.talos_version().clone();
-let extensions = if schematic.is_some() { " with extensions" } else { "" };
-let schematic = schematic.or(spec.cloud().descriptor().imported_schematic().filter(|_| spec.image.is_none()));
+        let extensions = if schematic.is_some() { " with extensions" } else { "" };
+        let schematic = schematic.or(spec.cloud().descriptor().imported_schematic().filter(|_| spec.image.is_none()));
         let (Some(schematic), Some(installer)) = (schematic.map(str::to_owned), &spec.cloud().descriptor().talos_installer)
         else {
             return Ok(self.cloud().image(&version.to_string(), &architecture, spec.image.as_deref()).await.map_err(failed)?.id);
@@ -98,7 +99,7 @@ let schematic = schematic.or(spec.cloud().descriptor().imported_schematic().filt
             tags: spec.tags.clone(),
         };
         let file = format!("{}-{architecture}.{}", installer.platform, installer.image_format);
-let source = FactoryImage { region_context, spec, schematic, version, file };
+        let source = FactoryImage { region_context, spec, schematic, version, file };
         let image = self.cloud().upload_image(&self.cluster_ref(), &image, &source).await;
         Ok(image.map_err(|error| diagnostics::apply_error(&summary, &error))?.id)
     }

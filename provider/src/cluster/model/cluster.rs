@@ -43,8 +43,8 @@ pub(crate) struct ClusterModel {
     /// Nodes do not reboot.
     #[attr(required, validate = validators::kubernetes_version)]
     pub(crate) kubernetes_version: Value<String>,
-    /// Image for new nodes: an AMI ID on AWS, the ID of a custom image on DigitalOcean, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker.
-    /// Defaults to the official image of `talos_version`.
+    /// Image for new nodes: an AMI ID on AWS, the ID of a custom image on DigitalOcean, or an image reference such as
+    /// `ghcr.io/siderolabs/talos:v1.14.1` on Docker. Defaults to the official image of `talos_version`.
     #[attr(optional)]
     pub(crate) image: Value<String>,
     /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the official images. If you change
@@ -66,12 +66,13 @@ pub(crate) struct ClusterModel {
     #[attr(optional, default = "10.96.0.0/12", requires_replace, validate = validators::service_cidr)]
     pub(crate) service_cidr: Value<String>,
     /// IPv4 CIDR blocks allowed to reach the Kubernetes API (port 6443). Include the address that Terraform connects from.
-    /// Defaults to `0.0.0.0/0`. In a public region on AWS, restricting access limits the cluster to 240 nodes, because each node then
-    /// needs its own firewall rule. Not supported on Docker.
+    /// Defaults to `0.0.0.0/0`. In a public region on AWS, restricting access limits the cluster to 240 nodes, because each node
+    /// then needs its own firewall rule. Not supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) kubernetes_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// IPv4 CIDR blocks allowed to reach the Talos API (port 50000) on the load balancer and on each node. Include the address
-    /// that Terraform connects from. Defaults to `0.0.0.0/0`. On DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not supported on Docker.
+    /// that Terraform connects from. Defaults to `0.0.0.0/0`. On DigitalOcean, it must equal `kubernetes_api_allowed_cidrs`. Not
+    /// supported on Docker.
     #[attr(optional, computed, validate = validators::cidr_list)]
     pub(crate) talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
     /// Whether the API load balancer has a public address. Always `true` in a region with `topology = "public"`. Defaults to
@@ -175,8 +176,8 @@ pub(crate) struct ClusterModel {
     /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine config defaults of this version.
     #[attr(computed)]
     pub(crate) config_contract: Value<String>,
-    /// ID of the nodes' security group. On DigitalOcean, the ID in the names and tags of the cluster's objects. On Docker, the name of the volume that identifies the
-    /// cluster.
+    /// ID of the nodes' security group. On DigitalOcean, the ID in the names and tags of the cluster's objects. On Docker, the
+    /// name of the volume that identifies the cluster.
     #[attr(computed)]
     pub(crate) security_group_id: Value<String>,
     /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes to nodes are in `nodes`. Also

@@ -64,9 +64,9 @@ pub(crate) struct WorkerPool {
     #[attr(optional, validate = validators::max_surge)]
     pub(crate) max_surge: Value<i64>,
     /// Maximum number of the pool's nodes that can be unavailable at the same time, from 1 to 1000. Defaults to 1. Nodes that are
-    /// already down count towards the limit. Except on Docker, changes of `talos_version` or `extensions` reboot up to this many nodes in
-    /// parallel. If a pool has more unhealthy nodes than the limit, the provider suspects a wider outage and stops replacing
-    /// unhealthy nodes in the whole cluster.
+    /// already down count towards the limit. Except on Docker, changes of `talos_version` or `extensions` reboot up to this many
+    /// nodes in parallel. If a pool has more unhealthy nodes than the limit, the provider suspects a wider outage and stops
+    /// replacing unhealthy nodes in the whole cluster.
     #[attr(optional, validate = validators::max_unavailable)]
     pub(crate) max_unavailable: Value<i64>,
     /// Kubernetes labels of the nodes, including reserved keys such as `node-role.kubernetes.io/worker`. Labels change without a

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{ConfigPatchInput, ProviderType, Cloud, MachineRole, UserDataTooLarge};
+use clouds::{Cloud, ConfigPatchInput, MachineRole, ProviderType, UserDataTooLarge};
 use sha2::{Digest, Sha256};
 use talos::config::{ClusterInput, GenerateError, MachineConfig, NodeInput, Role, generate};
 use talos::patch::Patch;
@@ -42,7 +42,7 @@ pub(crate) struct ConfigInput {
     /// `None` while it is unknown.
     cloud: Option<ProviderType>,
     provider_region: String,
-node_cidr: String,
+    node_cidr: String,
     controller: Option<Controller>,
     /// Number of patches for the whole cluster. The patches of each node start with them.
     cluster_patches: usize,
@@ -87,8 +87,8 @@ impl ConfigInput {
                 external_cloud_provider: controller.is_some(),
             },
             controller,
-cloud: model.provider_type.as_str().and_then(|name| name.parse().ok()),
-node_cidr: model.node_cidr.as_str().unwrap_or(PLACEHOLDER_CIDR).to_owned(),
+            cloud: model.provider_type.as_str().and_then(|name| name.parse().ok()),
+            node_cidr: model.node_cidr.as_str().unwrap_or(PLACEHOLDER_CIDR).to_owned(),
             provider_region: model.provider_region.as_str()?.to_owned(),
             cluster_patches: model.config_patches.known().map_or(0, Vec::len),
         })
@@ -152,7 +152,11 @@ impl<'a> ConfigGenerator<'a> {
 
     /// Returns the patches for the cloud and its controller.
     fn cloud_patches(&self, node: &DesiredNode) -> Vec<String> {
-        let input = ConfigPatchInput { is_control_plane: node.is_control_plane(), contract_minor: self.contract().minor(), node_cidr: &self.input.node_cidr };
+        let input = ConfigPatchInput {
+            is_control_plane: node.is_control_plane(),
+            contract_minor: self.contract().minor(),
+            node_cidr: &self.input.node_cidr,
+        };
         let of_cloud = self.input.cloud.map(|cloud| (cloud.descriptor().config_patches)(input));
         let of_controller = self.controller().map(|controller| controller.patches(node.role, self.contract()));
         of_cloud.into_iter().chain(of_controller).flatten().collect()

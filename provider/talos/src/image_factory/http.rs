@@ -124,7 +124,7 @@ async fn refusal(host: &str, response: Response<Incoming>) -> Error {
 
 pub(super) fn url(host: &str, path: &str) -> String {
     let scheme = if is_loopback(host) { "http" } else { "https" };
-format!("{scheme}://{host}{path}")
+    format!("{scheme}://{host}{path}")
 }
 
 /// Sends a request, and follows redirects.

@@ -16,8 +16,8 @@ use crate::aws::moto::Caller;
 use crate::aws::state::UsedReference;
 use crate::aws::wire::request::{Request, digest};
 use crate::aws::wire::response::{AwsError, Response};
-use crate::xml::Element;
 use crate::ledger::Ticket;
+use crate::xml::Element;
 
 /// Actions whose responses were compared with those of AWS.
 pub(crate) const REVIEWED: &[&str] = &[

@@ -7,9 +7,9 @@ use http::{HeaderMap, Method};
 use serde_json::{Map, Value as Json};
 
 use super::parameters::{Parameters, decode_path};
-use crate::xml::Element;
 use super::{ebs_actions, route53_actions, s3_actions};
 use crate::hash::hex;
+use crate::xml::Element;
 
 /// Services with code of their own. Requests to `Other` services go to moto unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

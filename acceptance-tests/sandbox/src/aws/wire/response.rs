@@ -5,8 +5,8 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use serde_json::{Value as Json, json};
 
 use super::request::Service;
-use crate::xml::Element;
 use crate::ledger::Fault;
+use crate::xml::Element;
 
 /// Header with the error code of services that respond with JSON.
 const ERROR_TYPE: &str = "x-amzn-errortype";

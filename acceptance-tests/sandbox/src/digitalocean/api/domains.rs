@@ -8,7 +8,9 @@ const DOMAIN: &str = "inferadb.com";
 
 pub(super) fn records(state: &State, domain: &str) -> Result<Vec<Json>, Refusal> {
     let server = |id| json!({ "id": id, "type": "NS", "name": "@", "data": format!("ns{id}.digitalocean.com") });
-    (domain == DOMAIN).then(|| (1..=3).map(server).chain(state.all("domain_record").cloned()).collect()).ok_or_else(Refusal::not_found)
+    (domain == DOMAIN)
+        .then(|| (1..=3).map(server).chain(state.all("domain_record").cloned()).collect())
+        .ok_or_else(Refusal::not_found)
 }
 
 pub(super) fn create_record(state: &mut State, domain: &str, body: &Json) -> Result<Json, Refusal> {

@@ -13,8 +13,14 @@ use crate::instance_host::{Instance, Platform, UserData};
 
 pub(super) fn create_ssh_key(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     let key = text(&body["public_key"]).strip_prefix("ssh-ed25519 ").and_then(|key| STANDARD.decode(key).ok());
-    require(key.is_some_and(|key| key.len() == 51 && &key[4..15] == b"ssh-ed25519"), "The sandbox accepts only valid Ed25519 keys")?;
-    require(state.all("ssh_key").all(|other| other["public_key"] != body["public_key"]), "SSH Key is already in use on your account")?;
+    require(
+        key.is_some_and(|key| key.len() == 51 && &key[4..15] == b"ssh-ed25519"),
+        "The sandbox accepts only valid Ed25519 keys",
+    )?;
+    require(
+        state.all("ssh_key").all(|other| other["public_key"] != body["public_key"]),
+        "SSH Key is already in use on your account",
+    )?;
     let key = json!({ "id": state.numeric_id(), "name": body["name"], "public_key": body["public_key"] });
     Ok(state.insert("ssh_key", key))
 }
@@ -49,7 +55,9 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
 
 fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Instance, Refusal> {
     let block = vpcs::range(vpcs::of_member(state, body)?);
-    let private_ip = block.and_then(|block| block.hosts().nth(state.number() as usize)).ok_or_else(|| Refusal::invalid("The VPC has no free address."))?;
+    let private_ip = block
+        .and_then(|block| block.hosts().nth(state.number() as usize))
+        .ok_or_else(|| Refusal::invalid("The VPC has no free address."))?;
     let [_, second, third, fourth] = private_ip.octets();
     let (schematic, talos_version) = state.image_contents.get(&id_text(&image["id"])).cloned().unzip();
     Ok(Instance {
@@ -76,11 +84,12 @@ fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Ins
 fn boot(state: &mut State, instance: Instance) {
     if state.config.failing_kind == Some("droplet") {
         // Later than a creation, so that clients see it first.
-state.after(state.config.change_time * 20, |state| drop(state.objects.remove(&("droplet", instance.instance_id))));
+        state.after(state.config.change_time * 20, |state| drop(state.objects.remove(&("droplet", instance.instance_id))));
         return;
     }
     let Ok(droplet) = state.get_mut("droplet", &instance.instance_id) else { return };
-    let addresses = json!([{ "type": "public", "ip_address": instance.public_ip }, { "type": "private", "ip_address": instance.private_ip }]);
+    let addresses =
+        json!([{ "type": "public", "ip_address": instance.public_ip }, { "type": "private", "ip_address": instance.private_ip }]);
     merge(droplet, &json!({ "status": "active", "locked": false, "networks": { "v4": addresses } }));
     let droplet = droplet.clone();
     // Custom images need DHCP (docs), and Talos pulls images.

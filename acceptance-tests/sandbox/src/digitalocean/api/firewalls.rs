@@ -39,16 +39,26 @@ pub(super) fn allows_outbound(state: &State, droplet: &Json, port: (&str, u16)) 
 }
 
 pub(in crate::digitalocean) fn allows_load_balancer(state: &State, droplet: &Json, id: &Json, port: u16) -> bool {
-    allows(state, droplet, "inbound_rules", ("tcp", port), |rule| is_everyone(&rule["sources"]) || items(&rule["sources"]["load_balancer_uids"]).contains(id))
+    allows(state, droplet, "inbound_rules", ("tcp", port), |rule| {
+        is_everyone(&rule["sources"]) || items(&rule["sources"]["load_balancer_uids"]).contains(id)
+    })
 }
 
 fn is_everyone(peers: &Json) -> bool {
     items(&peers["addresses"]).iter().any(|address| address == "0.0.0.0/0")
 }
 
-fn allows(state: &State, droplet: &Json, direction: &str, (protocol, port): (&str, u16), has_peer: impl Fn(&Json) -> bool) -> bool {
+fn allows(
+    state: &State,
+    droplet: &Json,
+    direction: &str,
+    (protocol, port): (&str, u16),
+    has_peer: impl Fn(&Json) -> bool,
+) -> bool {
     let applies = |firewall: &&Json| items(&firewall["tags"]).iter().any(|tag| items(&droplet["tags"]).contains(tag));
     let mut firewalls = state.all("firewall").filter(applies).peekable();
-    let has_port = |rule: &Json| rule["protocol"] == protocol && text(&rule["ports"]).parse().is_ok_and(|own: u16| own == 0 || own == port);
-    firewalls.peek().is_none() || firewalls.flat_map(|firewall| items(&firewall[direction])).any(|rule| has_port(rule) && has_peer(rule))
+    let has_port =
+        |rule: &Json| rule["protocol"] == protocol && text(&rule["ports"]).parse().is_ok_and(|own: u16| own == 0 || own == port);
+    firewalls.peek().is_none()
+        || firewalls.flat_map(|firewall| items(&firewall[direction])).any(|rule| has_port(rule) && has_peer(rule))
 }

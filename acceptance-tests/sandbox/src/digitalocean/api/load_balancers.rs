@@ -13,7 +13,11 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     let (mut balancer, id) = (build(state, body)?, state.uuid());
     merge(&mut balancer, &json!({ "id": id, "ip": "" }));
     let address = Ipv4Addr::from_bits(state.load_balancer_base.to_bits() + state.number());
-    let outcome = if state.config.failing_kind == Some(KIND) { json!({ "status": "errored" }) } else { json!({ "status": "active", "ip": address }) };
+    let outcome = if state.config.failing_kind == Some(KIND) {
+        json!({ "status": "errored" })
+    } else {
+        json!({ "status": "active", "ip": address })
+    };
     state.complete_later(KIND, id, outcome);
     Ok(state.insert(KIND, balancer))
 }
@@ -41,7 +45,12 @@ fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
     let is_tcp = |rule: &Json| rule["entry_protocol"] == "tcp" && rule["target_protocol"] == "tcp";
     require(!rules.is_empty() && rules.iter().all(is_tcp) && check["protocol"] == "tcp", "The sandbox has only TCP")?;
     // Limits from TFD.
-    for (field, range) in [("check_interval_seconds", 3..=300), ("response_timeout_seconds", 3..=300), ("healthy_threshold", 2..=10), ("unhealthy_threshold", 2..=10)] {
+    for (field, range) in [
+        ("check_interval_seconds", 3..=300),
+        ("response_timeout_seconds", 3..=300),
+        ("healthy_threshold", 2..=10),
+        ("unhealthy_threshold", 2..=10),
+    ] {
         require(check[field].as_u64().is_none_or(|value| range.contains(&value)), &format!("{field} is out of range"))?;
     }
     Ok(balancer)

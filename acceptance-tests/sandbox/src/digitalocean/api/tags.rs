@@ -6,7 +6,10 @@ use crate::digitalocean::state::{Refusal, State, items, require, text};
 
 pub(super) fn ensure(state: &mut State, name: &Json) -> Result<Json, Refusal> {
     let name = text(name);
-    require((1..=255).contains(&name.len()) && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"_:-".contains(&c)), "invalid tag")?;
+    require(
+        (1..=255).contains(&name.len()) && name.bytes().all(|c| c.is_ascii_alphanumeric() || b"_:-".contains(&c)),
+        "invalid tag",
+    )?;
     let existing = state.all("tag").find(|tag| text(&tag["name"]).eq_ignore_ascii_case(name)).cloned();
     Ok(existing.unwrap_or_else(|| state.objects.entry(("tag", name.to_owned())).or_insert(json!({ "name": name })).clone()))
 }

@@ -15,7 +15,10 @@ pub(super) fn range(vpc: &Json) -> Option<Ipv4Net> {
 
 /// Returns the VPC that a new Droplet or load balancer asks for.
 pub(super) fn of_member<'s>(state: &'s State, body: &Json) -> Result<&'s Json, Refusal> {
-    state.get("vpc", text(&body["vpc_uuid"])).filter(|vpc| vpc["region"] == body["region"]).ok_or_else(|| Refusal::invalid("The region has no such VPC"))
+    state
+        .get("vpc", text(&body["vpc_uuid"]))
+        .filter(|vpc| vpc["region"] == body["region"])
+        .ok_or_else(|| Refusal::invalid("The region has no such VPC"))
 }
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
@@ -23,10 +26,17 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     require(state.all("vpc").all(|other| other["name"] != body["name"]), "a VPC with the same name already exists")?;
     require(text(&body["description"]).len() <= 255, "description is too long")?;
     // In all regions.
-    let is_free = |block: &Ipv4Net| state.all("vpc").filter_map(range).all(|other| !other.contains(block) && !block.contains(&other));
+    let is_free =
+        |block: &Ipv4Net| state.all("vpc").filter_map(range).all(|other| !other.contains(block) && !block.contains(&other));
     let automatic = || (116..=255).map(|byte| Ipv4Net::new_assert(Ipv4Addr::new(10, byte, 0, 0), 20)).find(is_free);
-    let block = range(body).or_else(automatic).filter(is_free).ok_or_else(|| Refusal::invalid("This range overlaps with another VPC network in your account"))?;
-    require((block.addr().is_private() || block.addr().is_loopback()) && (16..=28).contains(&block.prefix_len()), "invalid ip_range")?;
+    let block = range(body)
+        .or_else(automatic)
+        .filter(is_free)
+        .ok_or_else(|| Refusal::invalid("This range overlaps with another VPC network in your account"))?;
+    require(
+        (block.addr().is_private() || block.addr().is_loopback()) && (16..=28).contains(&block.prefix_len()),
+        "invalid ip_range",
+    )?;
     let is_first = state.all("vpc").all(|other| other["region"] != body["region"]);
     let mut vpc = json!({ "id": state.uuid(), "description": "", "ip_range": block, "default": is_first });
     merge(&mut vpc, body);
@@ -52,7 +62,9 @@ pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refu
         return Err(Refusal::new(403, "forbidden", "Can not delete default VPCs"));
     }
     // Deleted members count for a while (TFD).
-    if state.objects.values().any(|member| member["vpc_uuid"] == id) || state.busy_vpcs.get(id).is_some_and(|until| *until > Instant::now()) {
+    if state.objects.values().any(|member| member["vpc_uuid"] == id)
+        || state.busy_vpcs.get(id).is_some_and(|until| *until > Instant::now())
+    {
         return Err(Refusal::new(403, "forbidden", "Can not delete VPC with members"));
     }
     state.remove("vpc", id)

@@ -32,20 +32,28 @@ impl Bucket {
 pub(super) fn execute(bucket: &mut Bucket, request: &Request<'_>, page_size: usize) -> Reply {
     let (key, prefix) = (&request.key, request.parameter("prefix"));
     match request.action() {
-        "PutObject" if request.header("if-none-match") == "*" && bucket.current(key).is_some() => refuse(412, "PreconditionFailed"),
+        "PutObject" if request.header("if-none-match") == "*" && bucket.current(key).is_some() => {
+            refuse(412, "PreconditionFailed")
+        }
         "PutObject" => {
             bucket.write(key, Some(request.body.clone()));
             Ok(with_etag(Bytes::new(), request.body))
         }
-        "GetObject" | "HeadObject" => bucket.current(key).map_or_else(|| refuse(404, "NoSuchKey"), |content| get(content, request)),
+        "GetObject" | "HeadObject" => {
+            bucket.current(key).map_or_else(|| refuse(404, "NoSuchKey"), |content| get(content, request))
+        }
         "ListObjects" => {
             let keys = bucket.objects.keys().filter(|key| key.starts_with(prefix) && key.as_str() > request.parameter("marker"));
-            let entries = keys.filter_map(|key| Some(Element::new("Contents").leaf("Key", key).leaf("Size", &bucket.current(key)?.len().to_string())));
+            let entries = keys.filter_map(|key| {
+                Some(Element::new("Contents").leaf("Key", key).leaf("Size", &bucket.current(key)?.len().to_string()))
+            });
             Ok(page("ListBucketResult", entries, page_size))
         }
         "ListObjectVersions" => {
             let versions = bucket.objects.iter().flat_map(|(key, versions)| versions.iter().map(move |version| (key, version)));
-            let entries = versions.map(|(key, (id, content))| Element::new(if content.is_some() { "Version" } else { "DeleteMarker" }).leaf("Key", key).leaf("VersionId", id));
+            let entries = versions.map(|(key, (id, content))| {
+                Element::new(if content.is_some() { "Version" } else { "DeleteMarker" }).leaf("Key", key).leaf("VersionId", id)
+            });
             Ok(page("ListVersionsResult", entries, page_size))
         }
         "DeleteObjects" => delete(bucket, &request.document()?),
@@ -93,15 +101,21 @@ fn delete(bucket: &mut Bucket, document: &Element) -> Reply {
 
 fn continue_upload(bucket: &mut Bucket, request: &Request<'_>) -> Reply {
     let id = request.parameter("uploadId");
-    let Some((_, parts)) = bucket.uploads.get_mut(id).filter(|(key, _)| *key == request.key) else { return refuse(404, "NoSuchUpload") };
+    let Some((_, parts)) = bucket.uploads.get_mut(id).filter(|(key, _)| *key == request.key) else {
+        return refuse(404, "NoSuchUpload");
+    };
     if request.action() == "UploadPart" {
         parts.insert(request.parameter("partNumber").to_owned(), request.body.clone());
         return Ok(with_etag(Bytes::new(), request.body));
     }
     let mut response = Response::default();
     if request.action() == "CompleteMultipartUpload" {
-        let find = |part: &Element| parts.get(part.text_of("PartNumber")).filter(|content| etag(content) == part.text_of("ETag")).cloned();
-        let Some(listed) = request.document()?.all("Part").into_iter().map(find).collect::<Option<Vec<_>>>() else { return refuse(400, "InvalidPart") };
+        let find = |part: &Element| {
+            parts.get(part.text_of("PartNumber")).filter(|content| etag(content) == part.text_of("ETag")).cloned()
+        };
+        let Some(listed) = request.document()?.all("Part").into_iter().map(find).collect::<Option<Vec<_>>>() else {
+            return refuse(400, "InvalidPart");
+        };
         if listed.iter().rev().skip(1).any(|part| part.len() < MIN_PART_SIZE) {
             return refuse(400, "EntityTooSmall");
         }

@@ -10,11 +10,14 @@ pub(in crate::digitalocean) const KEY_ID: &str = "DO00SANDBOX";
 pub(in crate::digitalocean) const SECRET: &str = "sandbox-secret";
 
 pub(super) fn check(request: &Request<'_>) -> Result<(), Refusal> {
-    let field = |name: &str| request.header("authorization").split([' ', ',']).find_map(|word| word.strip_prefix(name)).unwrap_or_default();
+    let field = |name: &str| {
+        request.header("authorization").split([' ', ',']).find_map(|word| word.strip_prefix(name)).unwrap_or_default()
+    };
     let Some((KEY_ID, scope)) = field("Credential=").split_once('/') else { return refuse(403, "InvalidAccessKeyId") };
     let (method, uri, names) = (&request.parts.method, &request.parts.uri, field("SignedHeaders="));
     let pairs = uri.query().unwrap_or_default().split_terminator('&');
-    let mut query: Vec<String> = pairs.map(|pair| if pair.contains('=') { pair.to_owned() } else { format!("{pair}=") }).collect();
+    let mut query: Vec<String> =
+        pairs.map(|pair| if pair.contains('=') { pair.to_owned() } else { format!("{pair}=") }).collect();
     query.sort();
     let headers: String = names.split(';').map(|name| format!("{name}:{}\n", request.header(name))).collect();
     let canonical = [method.as_str(), uri.path(), &query.join("&"), &headers, names, &hash::hex(request.body)].join("\n");

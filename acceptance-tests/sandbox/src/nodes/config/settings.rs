@@ -295,5 +295,5 @@ fn tag_of(image: &str) -> String {
 }
 
 fn subnets(list: Option<&Value>) -> Vec<ipnet::Ipv4Net> {
-list.and_then(Value::as_array).into_iter().flatten().filter_map(|subnet| subnet.as_str()?.parse().ok()).collect()
+    list.and_then(Value::as_array).into_iter().flatten().filter_map(|subnet| subnet.as_str()?.parse().ok()).collect()
 }

@@ -6,11 +6,11 @@ mod kubernetes;
 
 use std::fmt::Write;
 
-use crate::instance_host::Platform;
 use super::State;
 use super::node::Node;
 use super::resources::{Output, Spec};
 use super::status::Health;
+use crate::instance_host::Platform;
 
 /// Returns all resources of a node.
 pub(super) fn resources(state: &State, node: &Node) -> Vec<Output> {
@@ -71,7 +71,7 @@ impl Outputs {
             "platformmetadata",
             format!(
                 "platform: {}\nhostname: {}\nregion: {}\nzone: {}\ninstanceType: {}\ninstanceId: {}\nproviderId: {}\nspot: {}\n",
-instance.platform.name(),
+                instance.platform.name(),
                 instance.private_dns_name,
                 instance.region,
                 instance.zone,
@@ -156,5 +156,8 @@ instance.platform.name(),
 
 /// Returns the ID that cloud controller managers give the node.
 pub(crate) fn provider_id(node: &Node) -> String {
-    match node.instance.platform { Platform::Aws => format!("aws:///{}/{}", node.instance.zone, node.instance.instance_id), Platform::DigitalOcean => format!("digitalocean://{}", node.instance.instance_id), }
+    match node.instance.platform {
+        Platform::Aws => format!("aws:///{}/{}", node.instance.zone, node.instance.instance_id),
+        Platform::DigitalOcean => format!("digitalocean://{}", node.instance.instance_id),
+    }
 }

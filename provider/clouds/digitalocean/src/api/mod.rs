@@ -87,7 +87,13 @@ impl Api {
     }
 
     /// Reads all pages of a list.
-    pub(crate) async fn pages<T: DeserializeOwned>(&self, operation: &'static str, path: &str, query: &str, key: &str) -> Called<Vec<T>> {
+    pub(crate) async fn pages<T: DeserializeOwned>(
+        &self,
+        operation: &'static str,
+        path: &str,
+        query: &str,
+        key: &str,
+    ) -> Called<Vec<T>> {
         let mut poll = Poll::new(Duration::from_mins(2), LONGEST_PAUSE);
         let (mut items, mut page, mut first_total) = (Vec::new(), 1, None);
         loop {
@@ -166,7 +172,9 @@ impl Api {
                 Ok(created) => break created,
                 Err(failure) => failure,
             };
-            if failure.is_ambiguous() && let Some(created) = self.watch(LISTING_DELAY, |all: &[T]| all.iter().find(|one| is_same(one)).cloned()).await? {
+            if failure.is_ambiguous()
+                && let Some(created) = self.watch(LISTING_DELAY, |all: &[T]| all.iter().find(|one| is_same(one)).cloned()).await?
+            {
                 break created;
             }
             if !failure.is_ambiguous() || attempts == CREATE_ATTEMPTS {

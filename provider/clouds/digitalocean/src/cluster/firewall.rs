@@ -41,7 +41,8 @@ fn from_rules(rules: &[FirewallRule]) -> Permissions {
     let mut permissions = Permissions::new();
     for rule in rules {
         for (kind, peers) in &rule.peers {
-            let peers = peers.as_array().into_iter().flatten().map(|peer| peer.as_str().map_or_else(|| peer.to_string(), str::to_owned));
+            let peers =
+                peers.as_array().into_iter().flatten().map(|peer| peer.as_str().map_or_else(|| peer.to_string(), str::to_owned));
             permissions.extend(peers.map(|peer| permission(&rule.protocol, &rule.ports, kind, &peer)));
         }
     }
@@ -54,7 +55,10 @@ fn to_rules(permissions: &Permissions, direction: &str) -> Vec<Json> {
     for Permission { protocol, ports, kind, peer } in permissions {
         rules.entry((protocol, ports)).or_default().entry(kind).or_default().push(peer);
     }
-    rules.into_iter().map(|((protocol, ports), peers)| json!({ "protocol": protocol, "ports": ports, direction: peers })).collect()
+    rules
+        .into_iter()
+        .map(|((protocol, ports), peers)| json!({ "protocol": protocol, "ports": ports, direction: peers }))
+        .collect()
 }
 
 fn outbound() -> Permissions {
@@ -92,7 +96,8 @@ impl NodeFirewall {
     pub(super) fn access(&self) -> Access {
         let Some(existing) = &self.existing else { return Access::default() };
         let inbound = from_rules(&existing.inbound_rules);
-        let talos_api = inbound.iter().filter(|one| one.protocol == "tcp" && one.ports == TALOS_API_PORT && one.kind == ADDRESSES);
+        let talos_api =
+            inbound.iter().filter(|one| one.protocol == "tcp" && one.ports == TALOS_API_PORT && one.kind == ADDRESSES);
         let mut talos_api_cidrs: Vec<Ipv4Net> = talos_api.filter_map(|one| one.peer.parse().ok()).collect();
         talos_api_cidrs.sort();
         Access { talos_api_cidrs, allows_ingress: !inbound.is_disjoint(&self.from_ingress) }
@@ -107,7 +112,9 @@ impl NodeFirewall {
     }
 
     fn matches(&self, firewall: &Firewall, access: &Access) -> bool {
-        firewall.tags == [self.tag.as_str()] && from_rules(&firewall.inbound_rules) == self.inbound(access) && from_rules(&firewall.outbound_rules) == outbound()
+        firewall.tags == [self.tag.as_str()]
+            && from_rules(&firewall.inbound_rules) == self.inbound(access)
+            && from_rules(&firewall.outbound_rules) == outbound()
     }
 
     pub(super) fn drift(&self) -> Option<&'static str> {
@@ -143,7 +150,8 @@ pub(super) async fn apply(api: &Api, cluster: &Anchor, change: impl FnOnce(&mut 
         Some(existing) => api.update(Method::PUT, existing, &body).await.map(|()| existing.clone())?,
         None => api.create(&current.name, &body, |other: &Firewall| other.name == current.name).await?,
     };
-    let firewall = api.wait(&firewall, "applied", |firewall| firewall.status != "waiting" && current.matches(firewall, &access)).await?;
+    let firewall =
+        api.wait(&firewall, "applied", |firewall| firewall.status != "waiting" && current.matches(firewall, &access)).await?;
     if firewall.status == "failed" {
         let message = "its status is `failed`. Apply again".to_owned();
         return Err(Error::Failed { operation: Firewall::UPDATE, object: format!("firewall `{}`", firewall.name), message });

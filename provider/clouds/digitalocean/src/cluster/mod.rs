@@ -9,7 +9,10 @@ use std::net::Ipv4Addr;
 use async_trait::async_trait;
 use clouds::ResourceKind::Cluster;
 use clouds::tags::Tags;
-use clouds::{ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState, Result, TargetHealth, VolumePolicy};
+use clouds::{
+    ApplyContext, ClusterApi, ClusterImport, ClusterSpec, ClusterState, OwnershipId, RegionState, Result, TargetHealth,
+    VolumePolicy,
+};
 
 use self::firewall::NodeFirewall;
 use crate::anchors::{self, Anchor};
@@ -90,7 +93,9 @@ impl ClusterApi for DigitalOcean {
 }
 
 async fn anchor_of(cloud: &DigitalOcean, cluster: &ClusterState) -> Result<Anchor> {
-    anchors::find(cloud, Cluster, &cluster.anchor_id, CACHED).await?.ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))
+    anchors::find(cloud, Cluster, &cluster.anchor_id, CACHED)
+        .await?
+        .ok_or_else(|| anchors::deleted("cluster", &cluster.anchor_id))
 }
 
 async fn ensure_anchor(cloud: &DigitalOcean, spec: &ClusterSpec, owner: &OwnershipId) -> Result<Anchor> {
@@ -99,7 +104,10 @@ async fn ensure_anchor(cloud: &DigitalOcean, spec: &ClusterSpec, owner: &Ownersh
     }
     let record = Record::new(&naming::new_cluster_id(&spec.name), &spec.name, owner, &spec.tags);
     cloud.records.create(&spec.region.network_id, Cluster, &record).await?;
-    anchors::named(cloud, Cluster, &spec.scope, &spec.name).await?.ok_or_else(|| anchors::deleted("cluster", &spec.name))?.owned_by(owner)
+    anchors::named(cloud, Cluster, &spec.scope, &spec.name)
+        .await?
+        .ok_or_else(|| anchors::deleted("cluster", &spec.name))?
+        .owned_by(owner)
 }
 
 /// Gives the Droplets the user's tags, and the tag of the firewall if somebody has removed it.
@@ -146,5 +154,11 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
     if !balancer.is_intact(&api) || api.firewall != AccessLists::allowing(&cidrs, &public_addresses(&nodes)) {
         state.drift.push("the API load balancer has other settings".to_owned());
     }
-    Ok(ClusterState { kubernetes_api_allowed_cidrs: cidrs, api_load_balancer_id: api.id, api_address: api.ip, api_target_group_ids: vec![balancer.target_tag()], ..state })
+    Ok(ClusterState {
+        kubernetes_api_allowed_cidrs: cidrs,
+        api_load_balancer_id: api.id,
+        api_address: api.ip,
+        api_target_group_ids: vec![balancer.target_tag()],
+        ..state
+    })
 }

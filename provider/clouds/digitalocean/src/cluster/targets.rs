@@ -22,7 +22,8 @@ pub(super) async fn set(cloud: &DigitalOcean, groups: &[String], own: Option<&[S
     let is_in = |ids: &[String], droplet: &Droplet| ids.contains(&droplet.id.to_string());
     for tag in groups {
         let droplets = cloud.api.filter(FRESH, |droplet: &Droplet| droplet.has_tag(tag) || is_in(targets, droplet)).await?;
-        let (staying, leaving): (Vec<_>, Vec<_>) = droplets.into_iter().partition(|droplet| is_in(targets, droplet) || own.is_some_and(|own| !is_in(own, droplet)));
+        let (staying, leaving): (Vec<_>, Vec<_>) =
+            droplets.into_iter().partition(|droplet| is_in(targets, droplet) || own.is_some_and(|own| !is_in(own, droplet)));
         let are_all_new = {
             let mut new = cloud.new_targets.lock().await;
             new.extend(staying.iter().filter(|droplet| !droplet.has_tag(tag)).map(|droplet| droplet.id));

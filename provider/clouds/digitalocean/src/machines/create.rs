@@ -59,7 +59,8 @@ async fn wait_until_active(cloud: &DigitalOcean, spec: &MachineSpec, droplet: &D
         let machine = droplets::machine(current, &spec.zone).filter(|_| current.status == "active" && !current.locked)?;
         (machine.private_ip.is_some() && machine.public_ip.is_some()).then_some(Ok(machine))
     };
-    let timeout = || Error::Timeout { object: format!("Droplet `{}`", droplet.name), awaited: "active", seconds: CHANGE_TIMEOUT.as_secs() };
+    let timeout =
+        || Error::Timeout { object: format!("Droplet `{}`", droplet.name), awaited: "active", seconds: CHANGE_TIMEOUT.as_secs() };
     cloud.api.watch(CHANGE_TIMEOUT, outcome).await?.ok_or_else(timeout)?
 }
 
@@ -77,7 +78,8 @@ async fn launch(cloud: &DigitalOcean, cluster: &ClusterRef, spec: &MachineSpec, 
             continue;
         }
         let is_late = |droplet: &Droplet| droplet.name == user_data::droplet_name(&copy.key);
-        if let Some(late) = cloud.api.watch(LISTING_DELAY, |all: &[Droplet]| all.iter().find(|one| is_late(one)).cloned()).await? {
+        if let Some(late) = cloud.api.watch(LISTING_DELAY, |all: &[Droplet]| all.iter().find(|one| is_late(one)).cloned()).await?
+        {
             let has_same_config = bucket.get(&copy.key).await?.is_some_and(|content| content == spec.user_data.as_slice());
             if has_same_config && late.image.id.to_string() == spec.image_id {
                 return Ok(late);

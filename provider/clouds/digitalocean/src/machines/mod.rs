@@ -20,21 +20,35 @@ impl MachineApi for DigitalOcean {
     async fn machine_type(&self, name: &str) -> Result<Option<MachineType>> {
         // The list of Droplets leaves them out.
         if name.starts_with("gpu-") {
-            return Err(Error::Unsupported { feature: format!("size `{name}`"), message: "choose a size without a GPU".to_owned() });
+            return Err(Error::Unsupported {
+                feature: format!("size `{name}`"),
+                message: "choose a size without a GPU".to_owned(),
+            });
         }
         let sizes = self.api.sizes().await?;
         let size = sizes.iter().find(|size| size.slug == name && size.regions.iter().any(|region| region == self.region()));
-        Ok(size.map(|size| MachineType { name: size.slug.clone(), architecture: ARCHITECTURE.to_owned(), vcpus: size.vcpus, memory_mib: size.memory, zones: vec![self.region().to_owned()], boots_uefi: false }))
+        Ok(size.map(|size| MachineType {
+            name: size.slug.clone(),
+            architecture: ARCHITECTURE.to_owned(),
+            vcpus: size.vcpus,
+            memory_mib: size.memory,
+            zones: vec![self.region().to_owned()],
+            boots_uefi: false,
+        }))
     }
 
     async fn image(&self, talos_version: &str, _: &str, image_id: Option<&str>) -> Result<Image> {
-        let id = image_id.ok_or_else(|| Error::NotFound { object: format!("a public image of Talos {talos_version}"), message: "on DigitalOcean, each cluster imports its own".to_owned() })?;
+        let id = image_id.ok_or_else(|| Error::NotFound {
+            object: format!("a public image of Talos {talos_version}"),
+            message: "on DigitalOcean, each cluster imports its own".to_owned(),
+        })?;
         images::custom(self, id).await
     }
 
     async fn machines(&self, cluster_anchor_id: &str) -> Result<Vec<Machine>> {
         let droplets = droplets::of_cluster(&self.api, cluster_anchor_id, CACHED).await?;
-        let mut machines: Vec<Machine> = droplets.iter().filter_map(|droplet| droplets::machine(droplet, self.region())).collect();
+        let mut machines: Vec<Machine> =
+            droplets.iter().filter_map(|droplet| droplets::machine(droplet, self.region())).collect();
         machines.sort_by(|a, b| (a.role, &a.pool, a.index, &a.id).cmp(&(b.role, &b.pool, b.index, &b.id)));
         Ok(machines)
     }
@@ -45,7 +59,8 @@ impl MachineApi for DigitalOcean {
 
     async fn tag_machine(&self, machine_id: &str, key: &str, value: &str) -> Result<()> {
         let missing = || anchors::deleted("Droplet", machine_id);
-        let droplet = self.api.find(FRESH, |droplet: &Droplet| droplet.id.to_string() == machine_id).await?.ok_or_else(missing)?;
+        let droplet =
+            self.api.find(FRESH, |droplet: &Droplet| droplet.id.to_string() == machine_id).await?.ok_or_else(missing)?;
         let cluster_id = droplets::cluster_id(&droplet).ok_or_else(missing)?;
         let mut previous = MachineTag::all(&droplet.tags);
         previous.retain(|tag| tag.key == key);
@@ -78,7 +93,10 @@ impl MachineApi for DigitalOcean {
 pub(crate) async fn delete_all(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
     let (bucket, id) = (cloud.records.bucket(&cluster.vpc.id), &cluster.record.id);
     let keys: Vec<String> = bucket.list(&user_data::folder(id)).await?.into_iter().map(|copy| copy.key).collect();
-    let is_own = |droplet: &Droplet| droplets::cluster_id(droplet).as_ref() == Some(id) || (droplet.vpc_uuid == cluster.vpc.id && keys.iter().any(|key| user_data::droplet_name(key) == droplet.name));
+    let is_own = |droplet: &Droplet| {
+        droplets::cluster_id(droplet).as_ref() == Some(id)
+            || (droplet.vpc_uuid == cluster.vpc.id && keys.iter().any(|key| user_data::droplet_name(key) == droplet.name))
+    };
     cloud.api.delete_all(is_own).await?;
     bucket.delete(&keys).await
 }

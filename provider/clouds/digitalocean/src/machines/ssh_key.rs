@@ -16,9 +16,13 @@ pub(crate) async fn ensure(api: &Api, cluster_id: &str) -> Result<SshKey> {
     if let Some(key) = api.find(CACHED, is_same).await? {
         return Ok(key);
     }
-    let pair = Ed25519KeyPair::generate().map_err(|error| Error::Failed { operation: SshKey::CREATE, object: format!("SSH key `{name}`"), message: format!("cannot generate it: {error}") })?;
+    let pair = Ed25519KeyPair::generate().map_err(|error| Error::Failed {
+        operation: SshKey::CREATE,
+        object: format!("SSH key `{name}`"),
+        message: format!("cannot generate it: {error}"),
+    })?;
     // RFC 8709, section 4.
     let encoded = STANDARD.encode([b"\0\0\0\x0bssh-ed25519\0\0\0\x20", pair.public_key().as_ref()].concat());
     let key = api.create(&name, &json!({ "name": name, "public_key": format!("ssh-ed25519 {encoded}") }), is_same).await?;
-api.wait(&key, "listed", |_| true).await
+    api.wait(&key, "listed", |_| true).await
 }

@@ -43,7 +43,9 @@ impl UserDataApi for DigitalOcean {
     }
 
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        let Some(droplet) = self.api.find(CACHED, |droplet: &Droplet| droplet.id.to_string() == machine_id).await? else { return Ok(None) };
+        let Some(droplet) = self.api.find(CACHED, |droplet: &Droplet| droplet.id.to_string() == machine_id).await? else {
+            return Ok(None);
+        };
         let Some((bucket, key)) = location(self, &droplet).await? else { return Ok(None) };
         Ok(bucket.get(&key).await?.map(|content| Zeroizing::new(content.into())))
     }

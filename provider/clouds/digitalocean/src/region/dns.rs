@@ -80,7 +80,9 @@ pub(super) async fn apply(cloud: &DigitalOcean, vpc: &str, mut region: RegionRec
         // A repeated request can have created the desired record twice.
         let kept = usize::from(Some(entry) == desired.as_ref());
         for record in entry.existing(&cloud.api).await?.iter().skip(kept) {
-            if_exists(cloud.api.change("domain:delete", Method::DELETE, &format!("{}/{}", path(&entry.zone), record.id), None).await)?;
+            if_exists(
+                cloud.api.change("domain:delete", Method::DELETE, &format!("{}/{}", path(&entry.zone), record.id), None).await,
+            )?;
         }
     }
     if region.dns == desired.as_slice() {
@@ -92,7 +94,12 @@ pub(super) async fn apply(cloud: &DigitalOcean, vpc: &str, mut region: RegionRec
 pub(super) async fn read(api: &Api, region: &RegionRecord) -> Result<Option<DnsState>> {
     for entry in region.dns.iter().rev() {
         if !entry.existing(api).await?.is_empty() {
-            return Ok(Some(DnsState { zone_id: entry.zone.clone(), zone: entry.zone.clone(), fqdn: entry.fqdn(), ..DnsState::default() }));
+            return Ok(Some(DnsState {
+                zone_id: entry.zone.clone(),
+                zone: entry.zone.clone(),
+                fqdn: entry.fqdn(),
+                ..DnsState::default()
+            }));
         }
     }
     Ok(None)

@@ -60,7 +60,8 @@ pub(super) async fn delete(api: &Api, vpc: &Vpc) -> Result<()> {
             // Members and a missing scope have the same status.
             Err(failure) if matches!(failure.status, Some(403 | 409)) => {
                 if !poll.pause().await {
-                    let message = format!("{}. Delete what else is in the VPC, and check the scopes of the token", failure.message);
+                    let message =
+                        format!("{}. Delete what else is in the VPC, and check the scopes of the token", failure.message);
                     return Err(Error::Failed { operation: failure.operation, object: failure.object, message });
                 }
             }

@@ -79,7 +79,8 @@ impl Space {
 
     /// Returns key and version of the first objects and delete markers.
     pub(crate) async fn first_versions(&self) -> Result<Vec<(String, Option<String>)>> {
-        let list = self.request("spaces:ListObjectVersions", Method::GET).query("versions", "").read("ListVersionsResult").await?;
+        let list =
+            self.request("spaces:ListObjectVersions", Method::GET).query("versions", "").read("ListVersionsResult").await?;
         let entries = list.all("Version").into_iter().chain(list.all("DeleteMarker"));
         Ok(entries.map(|entry| (entry.text("Key"), Some(entry.text("VersionId")))).collect())
     }
@@ -91,7 +92,11 @@ impl Space {
                 format!("<Object><Key>{}</Key>{version}</Object>", escape(key))
             };
             let content = format!("<Quiet>true</Quiet>{}", batch.iter().map(entry).collect::<String>());
-            self.request("spaces:DeleteObjects", Method::POST).query("delete", "").xml("Delete", &content).read("DeleteResult").await?;
+            self.request("spaces:DeleteObjects", Method::POST)
+                .query("delete", "")
+                .xml("Delete", &content)
+                .read("DeleteResult")
+                .await?;
         }
         Ok(())
     }

@@ -58,7 +58,10 @@ impl Bucket for Space {
             let request = self.request("spaces:ListObjects", Method::GET).query("prefix", prefix).query("marker", marker);
             let list = request.read("ListBucketResult").await?;
             let page = list.all("Contents");
-            objects.extend(page.iter().map(|entry| StoredObject { key: entry.text("Key"), size: entry.text("Size").parse().unwrap_or_default() }));
+            objects.extend(
+                page.iter()
+                    .map(|entry| StoredObject { key: entry.text("Key"), size: entry.text("Size").parse().unwrap_or_default() }),
+            );
             if page.is_empty() || list.text("IsTruncated") != "true" {
                 return Ok(objects);
             }
@@ -77,7 +80,13 @@ impl Bucket for Space {
         };
         let size = header(&head, "content-length").parse();
         let size = size.map_err(|_| Failure::without_response(OPERATION, &object, "the response has no size".to_owned()))?;
-        Ok(Box::new(RangeDownload { bucket: self.clone(), key: key.to_owned(), etag: header(&head, "etag").to_owned(), size, offset: 0 }))
+        Ok(Box::new(RangeDownload {
+            bucket: self.clone(),
+            key: key.to_owned(),
+            etag: header(&head, "etag").to_owned(),
+            size,
+            offset: 0,
+        }))
     }
 }
 
@@ -104,7 +113,8 @@ impl MultipartUpload {
         let number = (self.parts.len() + 1).to_string();
         let request = self.bucket.object("spaces:UploadPart", Method::PUT, &self.key);
         let response = request.query("uploadId", &self.id).query("partNumber", &number).body(&self.buffer).send().await?;
-        self.parts.push(format!("<Part><PartNumber>{number}</PartNumber><ETag>{}</ETag></Part>", escape(header(&response, "etag"))));
+        self.parts
+            .push(format!("<Part><PartNumber>{number}</PartNumber><ETag>{}</ETag></Part>", escape(header(&response, "etag"))));
         self.buffer.clear();
         Ok(())
     }

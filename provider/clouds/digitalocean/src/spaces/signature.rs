@@ -16,7 +16,13 @@ pub(crate) struct AccessKey {
 
 impl AccessKey {
     /// Adds the headers that authorize a request. `path` and `query` are encoded, and the query is sorted.
-    pub(super) fn sign(&self, (method, path, query): (&str, &str, &str), headers: &mut BTreeMap<&'static str, String>, body: &[u8], now: OffsetDateTime) {
+    pub(super) fn sign(
+        &self,
+        (method, path, query): (&str, &str, &str),
+        headers: &mut BTreeMap<&'static str, String>,
+        body: &[u8],
+        now: OffsetDateTime,
+    ) {
         let date = format!("{:04}{:02}{:02}", now.year(), u8::from(now.month()), now.day());
         let time = format!("{date}T{:02}{:02}{:02}Z", now.hour(), now.minute(), now.second());
         let content = sha256(body);
@@ -31,7 +37,10 @@ impl AccessKey {
             Zeroizing::new(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec())
         });
         let (id, signature) = (&self.id, hex(&signature));
-        headers.insert("authorization", format!("AWS4-HMAC-SHA256 Credential={id}/{scope}, SignedHeaders={names}, Signature={signature}"));
+        headers.insert(
+            "authorization",
+            format!("AWS4-HMAC-SHA256 Credential={id}/{scope}, SignedHeaders={names}, Signature={signature}"),
+        );
     }
 }
 
@@ -57,7 +66,12 @@ mod tests {
     fn signs_the_example_of_the_api_reference() {
         let key = AccessKey { id: "ID".to_owned(), secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY".to_owned().into() };
         let mut headers = BTreeMap::from([("host", "examplebucket.s3.amazonaws.com".to_owned())]);
-        key.sign(("GET", "/", "max-keys=2&prefix=J"), &mut headers, b"", OffsetDateTime::from_unix_timestamp(1_369_353_600).unwrap());
+        key.sign(
+            ("GET", "/", "max-keys=2&prefix=J"),
+            &mut headers,
+            b"",
+            OffsetDateTime::from_unix_timestamp(1_369_353_600).unwrap(),
+        );
         assert!(headers["authorization"].ends_with("=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"));
     }
 }

@@ -12,7 +12,8 @@ use crate::fixture::{Run, assert_complete, destroy, list, settings, start};
 #[tokio::test]
 async fn reports_creations_that_fail_after_they_were_accepted() {
     let sandbox = start().await;
-    for (kind, message) in [("load_balancer", "`errored`"), ("image", "could not import it"), ("droplet", "but then deleted it")] {
+    for (kind, message) in [("load_balancer", "`errored`"), ("image", "could not import it"), ("droplet", "but then deleted it")]
+    {
         sandbox.configure(|config| config.failing_kind = Some(kind));
         let error = Run::new(&sandbox).apply().await.unwrap_err().to_string();
         assert!(error.contains(message), "{error}");

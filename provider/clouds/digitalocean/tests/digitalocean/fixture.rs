@@ -5,7 +5,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use clouds::digitalocean::DigitalOceanSettings;
-use clouds::{AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef, ClusterSpec, ClusterState, DiskImage, DiskImageSource, DiskImageSpec, DnsSpec, Machine, MachineRole, MachineSpec, NetworkSpec, OwnershipId, ProviderType, RegionSpec, RegionState, ResourceKind, Result, RootDisk, Scope, Topology, VolumePolicy};
+use clouds::{
+    AnchorResource, AnchorTag, ApplyContext, BackupSpec, BackupState, Cloud, ClusterRef, ClusterSpec, ClusterState, DiskImage,
+    DiskImageSource, DiskImageSpec, DnsSpec, Machine, MachineRole, MachineSpec, NetworkSpec, OwnershipId, ProviderType,
+    RegionSpec, RegionState, ResourceKind, Result, RootDisk, Scope, Topology, VolumePolicy,
+};
 use ipnet::Ipv4Net;
 use sandbox::digitalocean::{Config, Sandbox};
 use serde_json::Value as Json;
@@ -63,7 +67,14 @@ pub(crate) struct Run {
 impl Run {
     pub(crate) fn new(sandbox: &Sandbox) -> Self {
         let cloud = clouds_digitalocean::connect("nyc1", settings(sandbox)).unwrap();
-        Self { cloud, owner: OwnershipId::random(), cidrs: vec!["192.0.2.0/24".parse().unwrap()], record: "api", user_data: "secrets", tags: BTreeMap::new() }
+        Self {
+            cloud,
+            owner: OwnershipId::random(),
+            cidrs: vec!["192.0.2.0/24".parse().unwrap()],
+            record: "api",
+            user_data: "secrets",
+            tags: BTreeMap::new(),
+        }
     }
 
     async fn adopt(&self, kind: ResourceKind) -> Result<Option<AnchorResource>> {
@@ -83,7 +94,12 @@ impl Run {
             zones: Vec::new(),
             ingress_allowed_cidrs: self.cidrs.clone(),
             ingress_proxy_protocol: false,
-            dns: Some(DnsSpec { zone: "inferadb.com".to_owned(), record: self.record.to_owned(), failover: None, health_check: None }),
+            dns: Some(DnsSpec {
+                zone: "inferadb.com".to_owned(),
+                record: self.record.to_owned(),
+                failover: None,
+                health_check: None,
+            }),
             ports: BTreeMap::new(),
             tags: self.tags.clone(),
         };
@@ -91,12 +107,30 @@ impl Run {
     }
 
     pub(crate) async fn backup(&self) -> Result<BackupState> {
-        let spec = BackupSpec { scope: scope(), name: BUCKET.to_owned(), noncurrent_days: 7, abort_incomplete_days: 3, archive_after_days: None, retention_days: Some(90), replica: None, tags: self.tags.clone() };
+        let spec = BackupSpec {
+            scope: scope(),
+            name: BUCKET.to_owned(),
+            noncurrent_days: 7,
+            abort_incomplete_days: 3,
+            archive_after_days: None,
+            retention_days: Some(90),
+            replica: None,
+            tags: self.tags.clone(),
+        };
         self.cloud.apply_backup(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Backup).await?.as_ref())).await
     }
 
     async fn cluster(&self, region: &RegionState) -> Result<ClusterState> {
-        let spec = ClusterSpec { scope: scope(), name: "demo".to_owned(), region: region.clone(), public_api: true, kubernetes_api_allowed_cidrs: self.cidrs.clone(), talos_api_allowed_cidrs: self.cidrs.clone(), integration: None, tags: self.tags.clone() };
+        let spec = ClusterSpec {
+            scope: scope(),
+            name: "demo".to_owned(),
+            region: region.clone(),
+            public_api: true,
+            kubernetes_api_allowed_cidrs: self.cidrs.clone(),
+            talos_api_allowed_cidrs: self.cidrs.clone(),
+            integration: None,
+            tags: self.tags.clone(),
+        };
         self.cloud.apply_cluster(&spec, &ApplyContext::new(&self.owner, self.adopt(ResourceKind::Cluster).await?.as_ref())).await
     }
 
@@ -104,7 +138,12 @@ impl Run {
         let cluster = ClusterRef { scope: scope(), name: "demo".to_owned(), anchor_id: cluster.anchor_id.clone() };
         let schematic = ProviderType::DigitalOcean.descriptor().imported_schematic().unwrap().to_owned();
         let source = Url(format!("https://factory.talos.dev/image/{schematic}/v1.14.1/digital-ocean-amd64.raw.gz"));
-        let image = DiskImageSpec { schematic, talos_version: "v1.14.1".to_owned(), architecture: "amd64".to_owned(), tags: BTreeMap::new() };
+        let image = DiskImageSpec {
+            schematic,
+            talos_version: "v1.14.1".to_owned(),
+            architecture: "amd64".to_owned(),
+            tags: BTreeMap::new(),
+        };
         let spec = MachineSpec {
             role: MachineRole::ControlPlane,
             pool: String::new(),

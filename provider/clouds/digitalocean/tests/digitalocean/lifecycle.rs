@@ -65,7 +65,14 @@ async fn reports_and_reverts_out_of_band_changes() {
         let of_region = cloud.read_region(&region.anchor_id).await.unwrap().unwrap().drift;
         [of_region, cloud.read_cluster(&cluster.anchor_id).await.unwrap().unwrap().drift].concat()
     };
-    assert_eq!(drift().await, ["the ingress load balancer has other settings", "the firewall of the nodes has other rules", "the API load balancer has other settings"]);
+    assert_eq!(
+        drift().await,
+        [
+            "the ingress load balancer has other settings",
+            "the firewall of the nodes has other rules",
+            "the API load balancer has other settings"
+        ]
+    );
     Run::new(&sandbox).apply().await.unwrap();
     assert_eq!(drift().await, Vec::<String>::new());
     assert_eq!(list(&sandbox, "load_balancers")[0]["size_unit"], 3, "the user's size stays");
@@ -103,7 +110,11 @@ async fn only_the_owner_deletes() {
     let sandbox = start().await;
     let (run, stranger) = (Run::new(&sandbox), OwnershipId::random());
     let (region, cluster, _) = run.apply().await.unwrap();
-    for result in [run.cloud.delete_cluster(&cluster.anchor_id, &stranger, VolumePolicy::Retain).await, run.cloud.delete_backup(BUCKET, &stranger, true).await, run.cloud.delete_region(&region.anchor_id, &stranger).await] {
+    for result in [
+        run.cloud.delete_cluster(&cluster.anchor_id, &stranger, VolumePolicy::Retain).await,
+        run.cloud.delete_backup(BUCKET, &stranger, true).await,
+        run.cloud.delete_region(&region.anchor_id, &stranger).await,
+    ] {
         assert!(matches!(result, Err(Error::OwnershipMismatch { .. })), "{result:?}");
     }
     assert!(matches!(run.cloud.delete_region(&region.anchor_id, &run.owner).await, Err(Error::NotEmpty { .. })));

@@ -11,8 +11,8 @@ use crate::aws::state::images::ROOT_DEVICE;
 use crate::aws::state::instances::{Instance, Phase};
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::xml::Element;
 use crate::instance_host;
+use crate::xml::Element;
 
 /// How long to wait for the instance host to stop a node.
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);

@@ -13,8 +13,8 @@ use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
 use crate::aws::wire::wildcards::glob;
-use crate::xml::Element;
 use crate::ledger::Ticket;
+use crate::xml::Element;
 
 /// Maximum number of gateways in a zone that are pending, available or being deleted (VPC user guide, "Amazon VPC quotas").
 const QUOTA: usize = 5;

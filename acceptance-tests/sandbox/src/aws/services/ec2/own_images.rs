@@ -9,8 +9,8 @@ use crate::aws::state::images::{Image, OwnImage, ROOT_DEVICE};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::xml::Element;
 use crate::ledger::Ticket;
+use crate::xml::Element;
 
 /// Time from the registration until the image is `available`.
 const REGISTRATION: Duration = Duration::from_millis(200);

@@ -15,8 +15,8 @@ use crate::aws::state::load_balancers::{LoadBalancer, RemainingInterfaces};
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::xml::Element;
 use crate::ledger::Ticket;
+use crate::xml::Element;
 
 const ATTRIBUTES: &[&str] = &[
     "access_logs.s3.bucket",

@@ -11,8 +11,8 @@ use crate::aws::state::target_groups::TargetGroup;
 use crate::aws::wire::parameters::Parameters;
 use crate::aws::wire::request::Request;
 use crate::aws::wire::response::{AwsError, Response};
-use crate::xml::Element;
 use crate::ledger::Ticket;
+use crate::xml::Element;
 
 const ATTRIBUTES: &[&str] = &[
     "deregistration_delay.connection_termination.enabled",
