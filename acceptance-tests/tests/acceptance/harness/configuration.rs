@@ -88,6 +88,11 @@ impl Configuration {
         self
     }
 
+    /// Returns an import ID for a region without `provider_region`.
+    pub(crate) fn region_id(&self) -> String {
+        format!("{}/{}/{name}/{name}", self.environment, self.provider_type, name = self.region_name)
+    }
+
     /// Returns the configuration as HCL.
     pub(crate) fn hcl(&self) -> String {
         let Self { environment, provider_type, provider_extra, region_name, region_extra, .. } = self;

@@ -138,8 +138,8 @@ async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     first.plan().await.unwrap().is_empty_plan();
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
-    import(&second, "inferadb_cluster.demo", "test/nyc1/demo").await;
+    import(&second, "inferadb_region.nyc1", &world.region().region_id()).await;
+    import(&second, "inferadb_cluster.demo", &format!("{}/demo", world.region().region_id())).await;
     second.plan().await.unwrap().is_empty_plan();
     // Removing the patch changes all nodes.
     second.write("main.tf", &patched.clone().with_cluster(|it| it.extra = String::new()).hcl()).unwrap();

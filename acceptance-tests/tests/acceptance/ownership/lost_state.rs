@@ -81,8 +81,8 @@ async fn deletion_protection_holds_for_other_states(kind: Kind) {
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
-    import(&second, "inferadb_cluster.demo", "test/nyc1/demo").await;
+    import(&second, "inferadb_region.nyc1", &world.region().region_id()).await;
+    import(&second, "inferadb_cluster.demo", &format!("{}/demo", world.region().region_id())).await;
 
     let protected = configuration.clone().with_cluster(|it| it.extra = "deletion_protection = true".to_owned());
     first.write("main.tf", &protected.hcl()).unwrap();

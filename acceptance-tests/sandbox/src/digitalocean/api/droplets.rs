@@ -1,6 +1,5 @@
 //! Droplets and SSH keys. Names can repeat, and no call returns user data (API).
 
-use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use base64::Engine;
@@ -60,6 +59,8 @@ fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Ins
         .ok_or_else(|| Refusal::invalid("The VPC has no free address."))?;
     let [_, second, third, fourth] = private_ip.octets();
     let (schematic, talos_version) = state.image_contents.get(&id_text(&image["id"])).cloned().unzip();
+    // The nodes record their availability by pool.
+    let pool = items(&body["tags"]).iter().find_map(|tag| Some(text(tag).split_once(":pool:0:")?.1));
     Ok(Instance {
         platform: Platform::DigitalOcean,
         instance_id: id.to_string(),
@@ -77,7 +78,7 @@ fn instance(state: &mut State, id: u32, body: &Json, image: &Json) -> Result<Ins
         spot: false,
         metadata_hop_limit: u8::MAX,
         instance_profile: None,
-        tags: BTreeMap::new(),
+        tags: pool.map(|pool| ("inferadb.com/pool".to_owned(), pool.to_owned())).into_iter().collect(),
     })
 }
 
