@@ -13,14 +13,14 @@ use syn::{Ident, ItemFn, Token, parse_macro_input};
 /// | --- | --- |
 /// | `docker` | The test needs a Docker engine. |
 /// | `slow` | Only `make test-all` runs the test. |
-/// | `smoke` | `make test` runs the test with OpenTofu too. |
+/// | `smoke` | `make test` runs the test with OpenTofu too, on AWS or Docker. |
 ///
 /// A test runs on AWS. If it needs only what all simulated clouds have, one of these options declares it for each of them, such
 /// as `NAME::digitalocean::terraform`. `World::start` then starts that cloud.
 ///
 /// | option | the test is about | `make test` runs it on |
 /// | --- | --- | --- |
-/// | `every_cloud` | something that each cloud does in its own way | all of them |
+/// | `every_cloud` | something that each cloud does in its own way | AWS, and with `smoke` all of them |
 /// | `any_cloud` | Talos, Kubernetes or Terraform | DigitalOcean, whose simulator is the cheapest |
 #[proc_macro_attribute]
 pub fn acceptance(options: TokenStream, function: TokenStream) -> TokenStream {
@@ -41,7 +41,9 @@ pub fn acceptance(options: TokenStream, function: TokenStream) -> TokenStream {
     let below = |first: &[&str]| first.iter().map(|module| (*module).to_owned()).chain(modules.clone()).collect::<Vec<_>>();
     let variants = if has("any_cloud") || has("every_cloud") {
         let aws = if has("any_cloud") && !has("slow") { below(&["aws", "slow"]) } else { below(&["aws"]) };
-        vec![(None, aws), (Some(quote!(DigitalOcean)), below(&["digitalocean"]))]
+        let is_slow = has("slow") || (has("every_cloud") && !has("smoke"));
+        let digitalocean = ["digitalocean"].into_iter().chain(is_slow.then_some("slow")).map(str::to_owned).collect();
+        vec![(None, aws), (Some(quote!(DigitalOcean)), digitalocean)]
     } else {
         vec![(None, below(&[]))]
     };

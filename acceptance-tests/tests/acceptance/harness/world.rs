@@ -215,7 +215,7 @@ impl World {
         let id = &inventory.of("load-balancer").into_iter().find(|balancer| balancer.name.contains("-api")).unwrap().id;
         match &self.stage {
             Stage::DigitalOcean(sandbox) => {
-                drop(sandbox.call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null).unwrap())
+                drop(sandbox.call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null).unwrap());
             }
             _ => assertions::balancers(self, &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')")).await,
         }
