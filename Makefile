@@ -11,8 +11,7 @@ XTASK = $(if $(shell command -v cargo),cargo xtask,$(error cargo is missing from
 BUILD := cargo build --locked --workspace
 CLOUD := digitalocean
 # Without the AWS SDK, which takes most of the time and memory.
-BUILD_ONE_CLOUD := cargo build --locked --package terraform-provider-inferadb --package acceptance-tests \
-	--no-default-features --features $(CLOUD)
+BUILD_ONE_CLOUD := $(BUILD) --no-default-features --features terraform-provider-inferadb/$(CLOUD)
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
 PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --

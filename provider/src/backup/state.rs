@@ -182,9 +182,9 @@ mod tests {
             tls_only: true,
             ..BackupState::default()
         };
-        assert_eq!(drift(&protected), Vec::<&str>::new());
+        assert_eq!(drift(&id(), &protected), Vec::<&str>::new());
         let public = BackupState { public_access_blocked: false, versioning: false, ..protected };
-        assert_eq!(drift(&public), ["versioning is disabled", "public access is not blocked"]);
+        assert_eq!(drift(&id(), &public), ["versioning is disabled", "public access is not blocked"]);
     }
 
     #[test]
