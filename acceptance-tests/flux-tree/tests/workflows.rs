@@ -6,16 +6,8 @@ use serde_json::Value as Json;
 use crate::tree::{files, read, yaml};
 
 /// Commands that prepare a runner.
-const PREPARATIONS: [&str; 8] = [
-    "sudo apt-get ",
-    "sudo chown ",
-    "cargo install ",
-    "cargo build ",
-    "chmod +x ",
-    "terraform get ",
-    "gpg --batch --import ",
-    "printenv ",
-];
+const PREPARATIONS: [&str; 7] =
+    ["sudo apt-get ", "sudo chown ", "cargo install ", "cargo build ", "chmod +x ", "gpg --batch --import ", "printenv "];
 
 /// Returns each step of all workflows and actions, with its file.
 fn steps() -> Vec<(String, Json)> {
@@ -108,7 +100,7 @@ fn steps_run_existing_make_targets_and_scripts() {
         let command = command.trim_start_matches(r#"sudo --preserve-env env "PATH=$PATH" "#);
         match command.split(' ').collect::<Vec<_>>().as_slice() {
             ["make", target, ..] => assert!(makefile.contains(&format!("\n{target}:")), "{file}: {command}"),
-            ["cargo", "xtask", ..] | [".build/packaging/xtask" | "gh", ..] => {}
+            ["cargo", "xtask", ..] | [".build/packaging/xtask" | "flux-inferadb" | "gh", ..] => {}
             _ if PREPARATIONS.iter().any(|start| command.starts_with(start)) => {}
             [script, ..] => assert!(read(script).starts_with("#!"), "{file}: {command}"),
             [] => panic!("{file}: empty step"),
@@ -128,4 +120,15 @@ fn workflows_install_the_preferred_versions() {
             "{action}: {used:?}"
         );
     }
+}
+
+/// A drill refuses to start while the region of another one exists.
+#[test]
+fn the_drill_cleans_up_only_after_its_own_checks() {
+    let workflow = crate::tree::yaml(".github/workflows/dr-drill.yaml");
+    let steps = workflow["jobs"]["drill"]["steps"].as_array().unwrap();
+    let step = |command: &str| steps.iter().find(|step| step["run"] == command).unwrap();
+    let id = step("flux-inferadb drill --dry-run")["id"].as_str().unwrap();
+    let condition = step("flux-inferadb drill --clean-up --yes")["if"].as_str().unwrap();
+    assert!(condition.ends_with(&format!("&& steps.{id}.outcome == 'success'")), "{condition}");
 }

@@ -30,7 +30,12 @@ pub(crate) enum Method {
 
 enum Action<'a> {
     Switch(Database<'a>),
-    Promote { source: Option<Database<'a>>, reason: String, heartbeat: Timestamp, loss: Duration },
+    Promote {
+        source: Option<Database<'a>>,
+        reason: String,
+        heartbeat: Timestamp,
+        loss: Duration,
+    },
     /// The database already accepts writes.
     Finish,
 }
@@ -47,13 +52,21 @@ pub(crate) struct Failover<'a> {
 }
 
 impl<'a> Failover<'a> {
-    pub(crate) async fn prepare(environment: &Environment, target: &'a Region, others: Vec<&'a Region>, method: Method) -> Result<Self> {
+    pub(crate) async fn prepare(
+        environment: &Environment,
+        target: &'a Region,
+        others: Vec<&'a Region>,
+        method: Method,
+    ) -> Result<Self> {
         let step = Step::start(format!("Checking {}", target.name()));
         let dns = environment.dns_address(&target.cluster.region)?;
         let mut failover = Self { target, others, method, action: Action::Finish, started: None, dns };
         target.check_flux().await?;
         let (assignment, state) = (target.assignment().await?, target.state().await?);
         let replication = target.database().replication().await?;
+        if assignment.role == Role::Active || !state.is_locked {
+            failover.check_is_newest(state.activated).await?;
+        }
         let mut was_switch = None;
         match &state.operation {
             Some(Operation::Failover { started, is_switch }) => {
@@ -63,16 +76,25 @@ impl<'a> Failover<'a> {
                 }
             }
             Some(Operation::Restored) => {}
+            None | Some(Operation::Failback { .. }) if replication == Replication::Complete => {}
             Some(operation) => return Err(target.busy(operation)),
             None if assignment.role == Role::Active && !state.is_locked => return Ok(failover),
-            None if replication == Replication::Complete => {}
+            None if assignment.role == Role::Active => {
+                return Err(Error::new(format!("an unfinished failover has locked {}", target.name())).next(
+                    "Finish it. If its region is lost and has never served, unlock by hand: docs/runbooks/region-failover.md.",
+                ));
+            }
             None => return Err(no_copy(&target.cluster, replication)),
         }
 
-        let is_source = |other: &&Region| environment.dns_address(&other.cluster.region).is_ok_and(|dns| dns == assignment.active_dns);
+        let is_source =
+            |other: &&Region| environment.dns_address(&other.cluster.region).is_ok_and(|dns| dns == assignment.active_dns);
         let direct = failover.others.iter().copied().find(is_source).map(Region::database);
         let (direct, linked) = if method == Method::PromotionWithoutLock {
             (None, None)
+        } else if (method != Method::Best || was_switch == Some(false)) && if_available(direct).await.is_some() {
+            // A promotion must not wait for a link that is cut.
+            (direct, None)
         } else {
             step.update("looking for the old database");
             tokio::join!(if_available(direct), if_available(Some(target.link().source())))
@@ -84,10 +106,10 @@ impl<'a> Failover<'a> {
             None if direct.is_some() => "The standby cannot reach the old database.",
             None => "The old database does not answer.",
             Some(source) => {
-                let is_new = was_switch.is_none();
-                if is_new && source.state().await?.is_locked {
+                let is_locked = source.state().await?.is_locked;
+                if is_locked && was_switch.is_none() {
                     "The old database is locked."
-                } else if is_new && !target.follows(source, &step).await? {
+                } else if !is_locked && !target.follows(source, &step).await? {
                     "The old database's commits do not reach the standby."
                 } else if !target.link().has_reverse_agents().await? {
                     "No container `reverse-agent` runs."
@@ -99,6 +121,23 @@ impl<'a> Failover<'a> {
         let heartbeat = promotion::last_heartbeat(target).await?;
         let loss = target.database().now().await?.since(heartbeat);
         Ok(Self { action: Action::Promote { source: direct.or(linked), reason: reason.to_owned(), heartbeat, loss }, ..failover })
+    }
+
+    /// Fails if another region accepts writes since a later failover. Roles cannot tell: an old region keeps its own.
+    async fn check_is_newest(&self, activated: Option<Timestamp>) -> Result<()> {
+        for other in &self.others {
+            if other.state().await.is_ok_and(|state| !state.is_locked && state.activated > activated) {
+                let Cluster { environment, region, .. } = &other.cluster;
+                return Err(Error::new(format!("{} has old data: another region has been promoted", self.target.name()))
+                    .next(format!("Run `flux inferadb failover {environment} --to {region}`, and then `failback`.")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the old database can accept writes after the promotion.
+    pub(crate) fn leaves_source_unlocked(&self) -> bool {
+        matches!(self.action, Action::Promote { source: None, .. })
     }
 
     /// Returns how many seconds of commits a promotion can lose.
@@ -175,6 +214,7 @@ impl<'a> Failover<'a> {
         let database = self.target.database();
         let started = if let Some(started) = self.started { started } else { database.now().await? };
         database.set_operation(&Operation::Failover { started, is_switch }).await?;
+        database.set_activated(started).await?;
         // The version is about to jump, and a backup would write a file for every 20 seconds of the gap.
         database.abort_backup("default").await
     }

@@ -62,7 +62,7 @@ impl Region {
         let (noun, arguments) = match operation {
             Operation::Failover { .. } | Operation::Restored => ("failover", format!("{environment} --to {region}")),
             Operation::Failback { .. } => ("failback", format!("{environment} --region {region}")),
-Operation::EndOfDrill => ("drill", "--clean-up".to_owned()),
+            Operation::EndOfDrill => ("drill", "--clean-up".to_owned()),
             Operation::Restore(progress) => ("restore", format!("{name} {}", progress.request)),
         };
         Error::new(format!("the {noun} of {name} is not finished")).next(format!("Run `flux inferadb {noun} {arguments}` first."))
@@ -70,6 +70,9 @@ Operation::EndOfDrill => ("drill", "--clean-up".to_owned()),
 
     /// Whether this standby gets commits from `source`. Its own status cannot tell: it stays the same when the link is cut.
     pub(super) async fn follows(&self, source: Database<'_>, step: &Step) -> Result<bool> {
+        if !source.feeds_a_standby().await? {
+            return Ok(false);
+        }
         let (time, deadline) = (source.now().await?, Instant::now() + HEARTBEAT_TIMEOUT);
         wait_until(step, HEARTBEAT_TIMEOUT * 2, async || {
             Ok(match self.has_commits_until(time).await? {
@@ -97,7 +100,8 @@ Operation::EndOfDrill => ("drill", "--clean-up".to_owned()),
         let current = self.database().commit().await?;
         let name = wait_until(&step, timeout, async || {
             let status = self.database().backup_status("default").await?;
-            let name = status["DestinationURL"].as_str().and_then(Backup::name_in).filter(|_| status["Status"]["Running"] == true);
+            let name =
+                status["DestinationURL"].as_str().and_then(Backup::name_in).filter(|_| status["Status"]["Running"] == true);
             Ok(match (name, status["LatestRestorablePoint"]["Version"].as_i64()) {
                 (None, _) => Poll::Pending("waiting for the agents to start a backup".to_owned()),
                 (_, None) => Poll::Pending("writing the first snapshot".to_owned()),

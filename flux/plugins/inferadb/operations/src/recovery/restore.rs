@@ -6,7 +6,7 @@ use super::clients;
 use super::options::Plan;
 use super::region::Region;
 use super::role::Role;
-use crate::database::{Backup, Bucket, Operation, RestoreProgress, RestoreStage, RestoreState, Timestamp};
+use crate::database::{Backup, Bucket, Operation, Replication, RestoreProgress, RestoreStage, RestoreState, Timestamp};
 use crate::error::{Error, Result};
 use crate::fleet::Cluster;
 use crate::output::bytes;
@@ -76,14 +76,26 @@ impl<'a> Restore<'a> {
             Error::new(format!("no backup in `{}` matches `{}`", bucket.name, request.options))
                 .next(format!("Run `flux inferadb backup list {name} --from {}`.", request.origin.region))
         })?;
+        let newer = state.heartbeat.filter(|heartbeat| request.time.is_none() && time.is_some_and(|time| *heartbeat > time));
+        if let Some(heartbeat) = newer
+            && database.replication().await? == Replication::Complete
+        {
+            return Err(Error::new(format!("{name} has all commits until {heartbeat}, which is later than the backup"))
+                .next("Promote it with `flux inferadb failover`. To go back on purpose, pass a time."));
+        }
         step.update(format!("checking the files of {}", backup.name));
         let url = bucket.url(&backup.name);
-        region.backups().try_restore(&url, version).await.map_err(|error| error.next("Nothing was changed. Choose another time."))?;
+        region
+            .backups()
+            .try_restore(&url, version)
+            .await
+            .map_err(|error| error.next("Nothing was changed. Choose another time."))?;
         check_capacity(region, backup.bytes).await?;
 
         let tag = format!("restore-{}", database.now().await?.0);
         let undo = undo.filter(|_| !is_empty || stage == RestoreStage::Replacing);
-        let progress = RestoreProgress { request: request.options, stage, tag, backup: backup.name.clone(), url, version, time, undo };
+        let progress =
+            RestoreProgress { request: request.options, stage, tag, backup: backup.name.clone(), url, version, time, undo };
         Ok(Self { region, role, progress, size: Some(backup.bytes), is_empty })
     }
 
@@ -116,8 +128,8 @@ impl<'a> Restore<'a> {
     pub(crate) async fn run(&mut self, timeout: Duration) -> Result<()> {
         let (region, database, backups) = (self.region, self.region.database(), self.region.backups());
         if self.progress.stage == RestoreStage::Serving {
-return Ok(());
-}
+            return Ok(());
+        }
         self.record(self.progress.stage).await?;
         clients::disconnect(region).await?;
         if self.progress.stage == RestoreStage::Preparing {
@@ -131,7 +143,8 @@ return Ok(());
             database.abort_replication().await?;
             self.record(RestoreStage::Replacing).await?;
         }
-        let (RestoreProgress { tag, url, version, .. }, step) = (&self.progress, Step::start(format!("Restoring {}", region.name())));
+        let (RestoreProgress { tag, url, version, .. }, step) =
+            (&self.progress, Step::start(format!("Restoring {}", region.name())));
         if backups.restore_state(tag).await? == RestoreState::NotStarted {
             database.empty().await?;
             backups.start_restore(tag, url, *version).await?;
@@ -140,7 +153,8 @@ return Ok(());
             RestoreState::Completed => Ok(Poll::Done(())),
             RestoreState::Running(progress) => Ok(Poll::Pending(progress)),
             RestoreState::NotStarted | RestoreState::Aborted => {
-                Err(Error::new("somebody has aborted the restore").next("Run the command with `--abort`, and then restore again."))
+                Err(Error::new("somebody has aborted the restore")
+                    .next("Run the command with `--abort`, and then restore again."))
             }
         })
         .await?;
@@ -148,7 +162,7 @@ return Ok(());
         clients::restart(region).await?;
         clients::reconnect(region).await?;
         if self.role == Role::Active {
-database.remember_restore(&RestoreProgress { stage: RestoreStage::Serving, ..self.progress.clone() }).await?;
+            database.remember_restore(&RestoreProgress { stage: RestoreStage::Serving, ..self.progress.clone() }).await?;
             return database.finish_operation().await;
         }
         database.lock().await?;
@@ -202,8 +216,12 @@ async fn check_capacity(region: &Region, size: u64) -> Result<()> {
     };
     let capacity = disks.fold(0, u64::saturating_add) / copies / 100 * 95;
     if capacity <= size {
-        return Err(Error::new(format!("the backup has {}, but the storage servers have room for {}", bytes(size), bytes(capacity)))
-            .next("Nothing was changed. Follow docs/runbooks/fdb-cluster-recovery.md to bring them back or enlarge them."));
+        return Err(Error::new(format!(
+            "the backup has {}, but the storage servers have room for {}",
+            bytes(size),
+            bytes(capacity)
+        ))
+        .next("Nothing was changed. Follow docs/runbooks/fdb-cluster-recovery.md to bring them back or enlarge them."));
     }
     Ok(())
 }

@@ -31,7 +31,8 @@ const RTO: Duration = Duration::from_mins(15);
 /// back and deletes the region, also after a failure. It only applies plans that change nothing else, and writes nothing to Git.
 /// If it is interrupted, run it again in the same checkout, or pass `--clean-up`. Flux reads the repository with `GIT_PASSWORD`.
 ///
-/// Exit codes: 0 for success, 1 if it misses an objective, 2 if a check or a step fails or you cancel, 3 if it cannot reach a server.
+/// Exit codes: 0 for success, 1 if it misses an objective, 2 if a check or a step fails or you cancel, 3 if it cannot reach a
+/// server.
 #[derive(Args, Debug)]
 #[command(after_long_help = "Examples:
   GIT_PASSWORD=$TOKEN flux inferadb drill
@@ -85,12 +86,15 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     // The region stays while it can have the only current data.
     let clean_up = async {
         if infrastructure.exists().await? {
-            Box::pin(exercise.end()).await?;
+            // The certificate from the start can have expired.
+            let home = &Region::connect(&home.cluster).await?;
+            Box::pin(Exercise { home, ..exercise }.end()).await?;
         }
         infrastructure.delete().await
     };
     clean_up.await.map_err(|error| {
-        Error::new(format!("{} still exists, and is billed: {error}", away.region)).next("Then run `flux inferadb drill --clean-up`.")
+        Error::new(format!("{} still exists, and is billed: {error}", away.region))
+            .next("Then run `flux inferadb drill --clean-up`.")
     })?;
     let outcome = outcome.map_err(|error| error.context("the drill has failed").next("Its region is deleted."))?;
     let Some(outcome) = outcome else { return Ok(Status::Success) };
@@ -105,7 +109,7 @@ fn regions(deployment: &Deployment) -> Result<(&Cluster, &Cluster)> {
         return Err(Error::new("staging has several permanent regions, whose replication a drill would end")
             .next("Try them with `flux inferadb failover staging --to REGION --promote` instead."));
     };
-    match Vec::from_iter(deployment.environment.drill_regions()?.keys()).as_slice() {
+    match deployment.environment.drill_regions()?.keys().collect::<Vec<_>>().as_slice() {
         [away] if **away != home.region => Ok((home, deployment.cluster(away)?)),
         _ => Err(Error::new("`drill.tfvars` does not name one temporary region").next("Correct `drill_regions` in it.")),
     }

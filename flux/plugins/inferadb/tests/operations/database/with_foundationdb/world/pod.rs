@@ -55,9 +55,11 @@ impl Pod {
 
     pub(super) fn command(&self, container: &str, arguments: &[&str]) -> Command {
         let (container, mut command) = (self.container(container), Command::new("nsenter"));
-        command.arg(format!("--net=/run/netns/{}", self.node.network)).args(["bwrap", "--dev", "/dev", "--bind", "/proc", "/proc"]);
+        command
+            .arg(format!("--net=/run/netns/{}", self.node.network))
+            .args(["bwrap", "--dev", "/dev", "--bind", "/proc", "/proc"]);
         let own = ["dev", "etc", "proc", "run", "tmp", "var"];
-        let settings = ["alternatives", "ld.so.cache", "passwd", "ssl"].map(|name| PathBuf::from("/etc").join(name));
+        let settings = ["alternatives", "ld.so.cache", "passwd", "services", "ssl"].map(|name| PathBuf::from("/etc").join(name));
         let folders = fs::read_dir("/").unwrap().flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
         for path in folders.filter(|path| !own.iter().any(|name| path.ends_with(name))).chain(settings) {
             command.arg("--ro-bind-try").args([&path, &path]);
@@ -68,7 +70,10 @@ impl Pod {
         for mount in items(&container["volumeMounts"]) {
             let mut source = self.volume(text(&mount["name"]));
             source.extend(mount["subPath"].as_str());
-            command.arg(if mount["readOnly"] == true { "--ro-bind" } else { "--bind" }).arg(source).arg(text(&mount["mountPath"]));
+            command
+                .arg(if mount["readOnly"] == true { "--ro-bind" } else { "--bind" })
+                .arg(source)
+                .arg(text(&mount["mountPath"]));
         }
         command.args(["--remount-ro", "/", "--chdir", "/"]).args(arguments).stdin(Stdio::null()).process_group(0);
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(self.node.variables.clone());
@@ -117,7 +122,8 @@ impl Pod {
         self.groups.lock().unwrap().retain(|(name, id)| {
             let is_selected = container.is_none_or(|container| container == name);
             if is_selected {
-                Command::new("kill").args(["-s", signal, "--", &format!("-{id}")]).output().unwrap();
+                // The program `kill` takes a small group ID for a signal.
+                Command::new("bash").args(["-c", &format!("kill -s {signal} -- -{id}")]).output().unwrap();
             }
             !is_selected || signal != "KILL"
         });
