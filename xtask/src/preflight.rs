@@ -14,7 +14,7 @@ const NEEDED: u64 = 8 * GB;
 #[derive(clap::Args)]
 pub(crate) struct Args {
     /// Also check what the sandbox of this cloud needs
-    #[arg(long, value_name = "CLOUD", value_parser = ["aws", "digitalocean"])]
+    #[arg(long, value_name = "CLOUD", value_parser = ["aws", "digitalocean", "gcp"])]
     sandbox: Option<String>,
 }
 

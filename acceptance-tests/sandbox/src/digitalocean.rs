@@ -24,64 +24,58 @@ use std::sync::Arc;
 
 use ipnet::Ipv4Net;
 use serde_json::Value as Json;
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::sync::DropGuard;
 
-use self::contract::Contract;
 pub use self::state::Config;
 use self::state::{Bucket, Shared, State, TEAM, text};
 use crate::aws::Object;
-use crate::image_factory::ImageFactory;
-use crate::image_factory::disk::DiskImageSize;
-use crate::instance_host::{InstanceHost, NoHost};
+use crate::instance_host::Platform;
 use crate::ledger::Ledger;
-use crate::nodes::{NodeHost, Timing};
-use crate::sandbox::{Error, Number};
+use crate::load_balancer::ports;
+use crate::nodes::NodeHost;
+use crate::site::{Error, Site};
 
 /// A running sandbox. Stops when dropped.
 pub struct Sandbox {
     state: Shared,
-    ledger: Ledger,
-    nodes: NodeHost,
-    image_factory: ImageFactory,
     address: SocketAddr,
     _stop: [DropGuard; 2],
-    number: Number,
+    site: Arc<Site>,
 }
 
 impl Sandbox {
-    /// Starts the cloud. If `INFERADB_SCHEMA_DIR` has `digitalocean/openapi.json`, it checks every call against that.
+    /// Starts this cloud alone. If `INFERADB_SCHEMA_DIR` has `digitalocean/openapi.json`, it checks every call against that.
     pub async fn start(config: Config) -> Result<Self, Error> {
-        let (ledger, number) = (Ledger::new(), Number::reserve(None)?);
-        let nodes = NodeHost::new(ledger.clone(), Timing::default());
-        let image_factory =
-            ImageFactory::start(nodes.schematics(), DiskImageSize::Small, ledger.clone()).await.map_err(Error::ImageFactory)?;
-        let host: Arc<dyn InstanceHost> = if config.runs_nodes { Arc::new(nodes.clone()) } else { Arc::new(NoHost) };
-        let state = Shared::new(State::new(config, host, nodes.schematics(), number.load_balancers()));
-        let contract = Contract::from_env().map_err(Error::DigitalOcean)?;
-        let (address, server) = server::start(state.clone(), ledger.clone(), contract).await.map_err(Error::DigitalOcean)?;
-        let stop = CancellationToken::new();
-        tokio::spawn(stop.clone().run_until_cancelled_owned(traffic::run(state.clone())));
-        Ok(Self { state, ledger, nodes, image_factory, address, _stop: [server, stop.drop_guard()], number })
+        Self::start_at(Site::with_defaults().await?, config).await
+    }
+
+    pub(crate) async fn start_at(site: Arc<Site>, config: Config) -> Result<Self, Error> {
+        let host = site.host(config.runs_nodes);
+        let state = Shared::new(State::new(config, host, site.nodes.schematics(), site.load_balancers(Platform::DigitalOcean)));
+        let (address, server) = server::start(state.clone(), site.ledger.clone()).await.map_err(Error::DigitalOcean)?;
+        let shared = state.clone();
+        let traffic = ports::serve(move |_| traffic::ports(&shared.lock()));
+        Ok(Self { state, address, _stop: [server, traffic], site })
     }
 
     /// Returns the ledger. The service `digitalocean` has actions such as `GET /v2/vpcs`, and `spaces` has those of S3.
     pub fn ledger(&self) -> &Ledger {
-        &self.ledger
+        &self.site.ledger
     }
 
     /// Returns the nodes.
     pub fn nodes(&self) -> &NodeHost {
-        &self.nodes
+        &self.site.nodes
     }
 
     /// Returns the host for the provider's `image_factory`.
     pub fn image_factory(&self) -> String {
-        self.image_factory.host()
+        self.site.image_factory.host()
     }
 
     /// Returns the network that must contain all VPCs with nodes. This computer answers its addresses.
     pub fn vpc_cidr(&self) -> Ipv4Net {
-        self.number.network()
+        self.site.network()
     }
 
     /// Returns environment variables that make providers use this sandbox.

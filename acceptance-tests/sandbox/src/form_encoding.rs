@@ -1,5 +1,13 @@
 //! Decodes `application/x-www-form-urlencoded` text.
 
+use std::collections::BTreeMap;
+
+/// Decodes a query or a form.
+pub(crate) fn pairs(text: &str) -> BTreeMap<String, String> {
+    let pairs = text.split_terminator('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    pairs.map(|(name, value)| (decode(name), decode(value))).collect()
+}
+
 /// Decodes `+` and percent-encoded bytes. Invalid ones become `?`.
 pub(crate) fn decode(text: &str) -> String {
     let mut bytes = Vec::with_capacity(text.len());

@@ -1,6 +1,7 @@
 //! A simulated Image Factory: schematics, lists of extensions, and disk images. Its API is in `internal/frontend/http` of
 //! siderolabs/image-factory.
 
+pub(crate) mod archive;
 pub(crate) mod disk;
 pub(crate) mod schematics;
 
@@ -106,9 +107,10 @@ fn respond(schematics: &Schematics, size: DiskImageSize, method: &Method, path: 
             Ok(response)
         }
         ("GET", ["storage", schematic, version, file]) => {
-            let compressed = image(schematics, size, schematic, version, file)?.compressed();
+            let disk = image(schematics, size, schematic, version, file)?;
+            let compressed = if file.starts_with("gcp-") { archive::write(&disk, size) } else { disk.compressed() };
             let compressed = compressed.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))?;
-            Ok(reply(StatusCode::OK, "application/x-xz", compressed))
+            Ok(reply(StatusCode::OK, "application/octet-stream", compressed))
         }
         _ => Err((StatusCode::NOT_FOUND, "404 page not found".to_owned())),
     }
@@ -133,7 +135,8 @@ pub(crate) fn check_image(schematics: &Schematics, schematic: &str, version: &st
 
 fn image(schematics: &Schematics, size: DiskImageSize, schematic: &str, version: &str, file: &str) -> Result<Disk, Failure> {
     check_image(schematics, schematic, version)?;
-    let architecture = file.strip_prefix("aws-").and_then(|rest| rest.strip_suffix(".raw.xz"));
+    let formats = [("aws-", ".raw.xz"), ("gcp-", ".raw.tar.gz")];
+    let architecture = formats.iter().find_map(|(platform, format)| file.strip_prefix(platform)?.strip_suffix(format));
     match architecture.filter(|architecture| ["amd64", "arm64"].contains(architecture)) {
         Some(architecture) => Ok(Disk::new(version, schematic, architecture, size)),
         None => Err((StatusCode::BAD_REQUEST, format!("error parsing profile from path: invalid profile path: {file:?}"))),

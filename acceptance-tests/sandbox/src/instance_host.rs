@@ -36,6 +36,8 @@ pub enum Platform {
     Aws,
     /// Instances have their public address on the first interface, and their private one on the second.
     DigitalOcean,
+    /// Like on AWS, the public address is on no interface.
+    Gcp,
 }
 
 impl Platform {
@@ -44,6 +46,7 @@ impl Platform {
         match self {
             Self::Aws => "aws",
             Self::DigitalOcean => "digital-ocean",
+            Self::Gcp => "gcp",
         }
     }
 }
@@ -81,7 +84,7 @@ pub struct Instance {
     pub spot: bool,
     /// Hop limit of responses from the metadata service. With 1, pods do not get them.
     pub metadata_hop_limit: u8,
-    /// Name of the instance profile, whose credentials are in the instance metadata.
+    /// Instance profile or service account, whose credentials are in the instance metadata.
     pub instance_profile: Option<String>,
     /// Tags at launch.
     pub tags: BTreeMap<String, String>,
@@ -109,6 +112,9 @@ pub trait InstanceHost: Send + Sync {
 
     /// Called when an instance gets another instance profile, or loses it.
     fn profile_changed(&self, _instance_id: &str, _instance_profile: Option<String>) {}
+
+    /// Called when the user data changes. A node that has not read it yet gets the new one.
+    fn user_data_changed(&self, _instance_id: &str, _user_data: UserData) {}
 
     /// Called when an instance is terminated. It is `terminated` once the future completes, when its addresses must be free.
     fn terminated(&self, instance_id: &str) -> BoxFuture<'static, ()>;

@@ -33,7 +33,7 @@ use tokio::sync::watch;
 
 pub use self::call::{Call, Outcome, Plane};
 pub use self::injection::{Fault, Injection, InjectionId};
-pub use self::matcher::Matcher;
+pub use self::matcher::{Matcher, Trigger};
 
 /// Whether to send the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +55,7 @@ struct Injected {
 }
 
 struct HookedCall {
-    matcher: Matcher,
+    is_due: Box<dyn FnMut(&Call) -> bool + Send>,
     hook: Hook,
     answer: Answer,
 }
@@ -189,14 +189,14 @@ impl Ledger {
 
     /// Runs `hook` once, after the first matching call was executed and before its response is sent. With `lose`, the response
     /// is lost.
-    pub fn on_answer<F, R>(&self, matcher: Matcher, lose: bool, hook: F)
+    pub fn on_answer<F, R>(&self, mut trigger: impl Trigger, lose: bool, hook: F)
     where
         F: FnOnce(Call) -> R + Send + 'static,
         R: Future<Output = ()> + Send + 'static,
     {
         let answer = if lose { Answer::Lose } else { Answer::Send };
         let hook: Hook = Box::new(move |call| Box::pin(hook(call)));
-        self.shared.state().hooks.push(HookedCall { matcher, hook, answer });
+        self.shared.state().hooks.push(HookedCall { is_due: Box::new(move |call| trigger.fires(call)), hook, answer });
     }
 
     /// Waits until `count` matching calls have completed, and returns them. Returns `None` after the timeout.
@@ -269,7 +269,7 @@ impl Ticket {
             let mut due = Vec::new();
             let mut index = 0;
             while index < state.hooks.len() {
-                if state.hooks[index].matcher.take(&call) {
+                if (state.hooks[index].is_due)(&call) {
                     due.push(state.hooks.remove(index));
                 } else {
                     index += 1;

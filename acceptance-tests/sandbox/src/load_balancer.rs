@@ -2,6 +2,8 @@
 //!
 //! [`Routes`] selects the target of each connection.
 
+pub(crate) mod ports;
+
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;

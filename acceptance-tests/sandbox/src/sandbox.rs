@@ -1,7 +1,6 @@
-//! The sandbox: a cloud with nodes and a ledger.
+//! The sandbox: all clouds, with nodes and a ledger.
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, TcpListener};
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -9,16 +8,12 @@ use ipnet::Ipv4Net;
 
 use crate::aws::Object;
 use crate::aws::{self, Aws};
-use crate::image_factory::ImageFactory;
 use crate::image_factory::disk::DiskImageSize;
-use crate::instance_host::{InstanceHost, NoHost};
+use crate::instance_host::{InstanceHost, NoHost, Platform};
 use crate::ledger::{Fault, Injection, InjectionId, Ledger, Matcher};
 use crate::nodes::{NodeHost, Timing};
-
-/// Maximum number of sandboxes on a computer.
-pub const NUMBERS: u8 = 50;
-/// A sandbox reserves its number by listening on this port.
-const NUMBER_PORT: u16 = 40_017;
+use crate::site::{Error, Site};
+use crate::{digitalocean, gcp};
 
 /// Configuration of a sandbox.
 #[derive(Clone, Debug, Default)]
@@ -33,85 +28,19 @@ pub struct SandboxConfig {
     pub disk_images: DiskImageSize,
 }
 
-/// Error of starting a sandbox or listing its resources.
-#[derive(Debug, thiserror::Error)]
-pub enum Error {
-    /// Error of the cloud.
-    #[error(transparent)]
-    Aws(#[from] aws::Error),
-    /// The simulated DigitalOcean cannot be started.
-    #[error("cannot start the simulated DigitalOcean: {0}")]
-    DigitalOcean(#[source] std::io::Error),
-    /// The Image Factory cannot be started.
-    #[error("cannot start the Image Factory: {0}")]
-    ImageFactory(#[source] std::io::Error),
-    /// The number is too high.
-    #[error("sandbox number {0} does not exist: numbers are 0 to {last}", last = NUMBERS - 1)]
-    UnknownNumber(u8),
-    /// The number is in use.
-    #[error(
-        "sandbox number {0} is taken by another sandbox, or its addresses are not available ({1}). Omit the number to use the first free one"
-    )]
-    NumberTaken(u8, std::io::Error),
-    /// All numbers are in use.
-    #[error("no sandbox number is free: {NUMBERS} sandboxes are running, or their addresses are not available ({0})")]
-    NoNumber(std::io::Error),
-}
-
-/// A reserved number. Dropping it releases the number.
-pub(crate) struct Number {
-    value: u8,
-    _held: TcpListener,
-}
-
-impl Number {
-    pub(crate) fn reserve(number: Option<u8>) -> Result<Self, Error> {
-        let reserve_number = |value| {
-            let listener = TcpListener::bind((Ipv4Addr::new(127, 255, value, 1), NUMBER_PORT));
-            listener.map(|listener| Self { value, _held: listener })
-        };
-        match number {
-            Some(value) if value >= NUMBERS => Err(Error::UnknownNumber(value)),
-            Some(value) => reserve_number(value).map_err(|error| Error::NumberTaken(value, error)),
-            None => {
-                // If no number is free, the error of the last one explains why.
-                let last = || reserve_number(NUMBERS - 1).map_err(Error::NoNumber);
-                (0..NUMBERS - 1).find_map(|value| reserve_number(value).ok()).map_or_else(last, Ok)
-            }
-        }
-    }
-
-    /// Returns the network of the VPCs: `127.10.0.0/16` for the first sandbox. Public addresses start with `127.110`.
-    pub(crate) fn network(&self) -> Ipv4Net {
-        Ipv4Net::new_assert(Ipv4Addr::new(127, 10 + self.value, 0, 0), 16)
-    }
-
-    /// Returns the base address of the load balancers: `127.200.0.0` for the first sandbox.
-    pub(crate) fn load_balancers(&self) -> Ipv4Addr {
-        Ipv4Addr::new(127, 200 + self.value, 0, 0)
-    }
-}
-
-/// A running sandbox. Stops when dropped.
+/// A running sandbox. Stops when dropped. Methods that name no cloud are about AWS.
 pub struct Sandbox {
-    ledger: Ledger,
     aws: Aws,
-    nodes: Option<NodeHost>,
-    image_factory: Option<ImageFactory>,
-    number: Number,
+    digitalocean: digitalocean::Sandbox,
+    gcp: gcp::Sandbox,
+    runs_nodes: bool,
+    site: Arc<Site>,
 }
 
 impl Sandbox {
     /// Starts a cloud whose instances are Talos nodes.
     pub async fn start(config: SandboxConfig) -> Result<Self, Error> {
-        let ledger = Ledger::new();
-        let nodes = NodeHost::new(ledger.clone(), config.nodes);
-        let image_factory =
-            ImageFactory::start(nodes.schematics(), config.disk_images, ledger.clone()).await.map_err(Error::ImageFactory)?;
-        let mut sandbox = Self::start_with(config, ledger, Arc::new(nodes.clone())).await?;
-        sandbox.image_factory = Some(image_factory);
-        sandbox.nodes = Some(nodes);
-        Ok(sandbox)
+        Self::start_clouds(config, Ledger::new(), None).await
     }
 
     /// Starts a cloud whose instances run nothing.
@@ -120,12 +49,20 @@ impl Sandbox {
     }
 
     /// Starts a cloud with another instance host, which can use the same ledger.
-    pub async fn start_with(mut config: SandboxConfig, ledger: Ledger, host: Arc<dyn InstanceHost>) -> Result<Self, Error> {
-        let number = Number::reserve(config.number)?;
-        config.aws.load_balancer_base = number.load_balancers();
-        config.aws.vpc_network = Some(number.network());
-        let aws = Aws::start(config.aws, ledger.clone(), host).await?;
-        Ok(Self { ledger, aws, nodes: None, image_factory: None, number })
+    pub async fn start_with(config: SandboxConfig, ledger: Ledger, host: Arc<dyn InstanceHost>) -> Result<Self, Error> {
+        Self::start_clouds(config, ledger, Some(host)).await
+    }
+
+    async fn start_clouds(mut config: SandboxConfig, ledger: Ledger, host: Option<Arc<dyn InstanceHost>>) -> Result<Self, Error> {
+        let site = Site::start(config.number, ledger.clone(), &config.nodes, config.disk_images).await?;
+        let runs_nodes = host.is_none();
+        config.aws.load_balancer_base = site.load_balancers(Platform::Aws);
+        config.aws.vpc_network = Some(site.network());
+        let aws = Aws::start(config.aws, ledger, host.unwrap_or_else(|| site.host(true))).await?;
+        let config = digitalocean::Config { runs_nodes, ..Default::default() };
+        let digitalocean = digitalocean::Sandbox::start_at(Arc::clone(&site), config).await?;
+        let gcp = gcp::Sandbox::start_at(Arc::clone(&site), gcp::Config { runs_nodes, ..Default::default() }).await?;
+        Ok(Self { aws, digitalocean, gcp, runs_nodes, site })
     }
 
     /// Stops the sandbox.
@@ -137,33 +74,48 @@ impl Sandbox {
 
     /// Returns the ledger with all calls.
     pub fn ledger(&self) -> &Ledger {
-        &self.ledger
+        &self.site.ledger
     }
 
-    /// Returns the cloud.
+    /// Returns DigitalOcean.
+    pub fn digitalocean(&self) -> &digitalocean::Sandbox {
+        &self.digitalocean
+    }
+
+    /// Returns Google Cloud.
+    pub fn gcp(&self) -> &gcp::Sandbox {
+        &self.gcp
+    }
+
+    /// Returns AWS.
     pub fn aws(&self) -> &Aws {
         &self.aws
     }
 
     /// Returns the nodes, if the instances run any.
     pub fn nodes(&self) -> Option<&NodeHost> {
-        self.nodes.as_ref()
+        self.runs_nodes.then_some(&self.site.nodes)
     }
 
     /// Returns the host of the Image Factory for the provider's `image_factory`: `127.0.0.1:PORT`. Nodes can also use the
-    /// schematics that it knows with `factory.talos.dev`. Empty if the instances run no nodes.
+    /// schematics that it knows with `factory.talos.dev`.
     pub fn image_factory(&self) -> String {
-        self.image_factory.as_ref().map(ImageFactory::host).unwrap_or_default()
+        self.site.image_factory.host()
     }
 
     /// Returns the network that must contain all VPCs. This computer answers its addresses.
     pub fn vpc_cidr(&self) -> Ipv4Net {
-        self.number.network()
+        self.site.network()
     }
 
     /// Returns environment variables that make Terraform, providers and AWS clients use this sandbox.
     pub fn env(&self) -> Vec<(String, String)> {
         self.env_of(0)
+    }
+
+    /// Returns the variables for AWS, DigitalOcean and Google Cloud.
+    pub fn env_of_all_clouds(&self) -> Vec<(String, String)> {
+        [self.env(), self.digitalocean.env(), self.gcp.env()].concat()
     }
 
     /// Returns the variables for another account of [`aws::Config::credentials`].
@@ -185,9 +137,9 @@ impl Sandbox {
         .collect()
     }
 
-    /// Returns all resources in the cloud, sorted by kind and ID. Excludes those that AWS creates by itself.
+    /// Returns the resources in all clouds. Excludes those that a cloud creates by itself.
     pub async fn inventory(&self) -> Result<Vec<Object>, Error> {
-        Ok(self.aws.inventory().await?)
+        Ok([self.aws.inventory().await?, self.digitalocean.inventory(), self.gcp.inventory()].concat())
     }
 
     /// Returns how many resources were created, by action.
@@ -231,6 +183,6 @@ impl Sandbox {
         let account = self.aws.credentials().first().map(|known| known.account.clone()).unwrap_or_default();
         let (code, message) = aws::denial(service, &format!("{service}:{action}"), &account);
         let fault = Fault::Refuse { code: code.to_owned(), message };
-        self.ledger.inject(Matcher::cloud(service, action), Injection::Fault(fault), None)
+        self.site.ledger.inject(Matcher::cloud(service, action), Injection::Fault(fault), None)
     }
 }

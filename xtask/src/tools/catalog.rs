@@ -19,6 +19,8 @@ pub(super) enum Source {
     Machinery,
     /// The Helm charts that Go modules contain.
     Charts,
+    /// Google's discovery documents.
+    Discovery,
     /// Cilium's chart as a machine config patch.
     Cilium,
     /// A provider of HashiCorp, from `terraform init`.
@@ -61,7 +63,7 @@ impl Tool {
     /// Returns the path in `.build`.
     pub(super) fn path(&self) -> String {
         match self.source {
-            Source::Machinery | Source::Charts => self.name.to_owned(),
+            Source::Machinery | Source::Charts | Source::Discovery => self.name.to_owned(),
             Source::Cilium => "cilium.yaml".to_owned(),
             _ => format!("bin/{}", self.name),
         }
@@ -76,6 +78,10 @@ pub(super) const TOOLS: &[Tool] = &[
     from("cargo-nextest", NEXTEST).or_installed(FLAG, Fit::AtLeast(0, 9)),
     go("tofu", "tofu", "github.com/opentofu/opentofu/cmd/tofu").or_installed(VERSION, Fit::SameMinor),
     from("terraform-provider-aws", Source::Hashicorp { name: "aws", versions: "terraform/accounts/staging/versions.tf" }),
+    from(
+        "terraform-provider-google",
+        Source::Hashicorp { name: "google", versions: "terraform/modules/gcp-cost-alerts/versions.tf" },
+    ),
     from(
         "terraform-provider-kubernetes",
         Source::Hashicorp { name: "kubernetes", versions: "acceptance-tests/tests/acceptance/documentation/kubernetes.tf" },
@@ -95,6 +101,8 @@ pub(super) const TOOLS: &[Tool] = &[
     from("cilium", Source::Cilium),
     // What tests compare our results with.
     from("machinery", Source::Machinery),
+    from("google-discovery", Source::Discovery),
+    from("cloud-clients", Source::GoTests { folder: "cloud-clients" }),
     go("flux-oracle", "flux-oracle", "."),
     go("crd-oracle", "crd-oracle", "."),
     go("network-oracle", "network-oracle", "."),

@@ -4,6 +4,7 @@
 mod catalog;
 mod charts;
 mod command;
+mod discovery;
 mod go;
 mod installed;
 mod unavailable;
@@ -113,6 +114,7 @@ impl<'s> Toolbox<'s> {
                 [module(folder)?, paths(&["xtask/src/tools/go.rs"])].concat()
             }
             Source::Machinery => module("machinery")?,
+            Source::Discovery => [module("cloud-clients")?, paths(&["xtask/src/tools/discovery.rs"])].concat(),
             Source::Charts => [module("charts")?, paths(&["xtask/src/tools/charts.rs"])].concat(),
             Source::Cilium => {
                 [module("charts")?, paths(&["xtask/src/tools/charts.rs", "talos/cilium-values.yaml", "versions.yaml"])].concat()
@@ -151,6 +153,7 @@ impl<'s> Toolbox<'s> {
                     module.compile(&["build", &format!("-modfile={version}.mod")], ".", &target.join(version), self.optimize)
                 })
             }
+            Source::Discovery => discovery::copy_all(sh, target),
             Source::Charts => charts::copy_all(sh, target),
             Source::Cilium => {
                 self.provide("helm")?;

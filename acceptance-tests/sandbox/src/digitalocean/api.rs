@@ -7,6 +7,7 @@ pub(super) mod firewalls;
 mod images;
 mod load_balancers;
 mod tags;
+mod volumes;
 mod vpcs;
 
 use std::collections::BTreeMap;
@@ -70,7 +71,7 @@ const ROUTES: &[Route] = &[
     on("GET", "/v2/images", 200, "image", List),
     on("POST", "/v2/images", 202, "image", Create(images::create)),
     on("GET", "/v2/images/{image_id}", 200, "image", Get),
-    on("DELETE", "/v2/images/{image_id}", 204, "image", Delete),
+    on("DELETE", "/v2/images/{image_id}", 204, "image", Object(images::delete)),
     on("GET", "/v2/load_balancers", 200, "load_balancer", List),
     on("POST", "/v2/load_balancers", 202, "load_balancer", Create(load_balancers::create)),
     on("PUT", "/v2/load_balancers/{lb_id}", 200, "load_balancer", Object(load_balancers::update)),
@@ -80,6 +81,10 @@ const ROUTES: &[Route] = &[
     on("DELETE", "/v2/tags/{tag_id}", 204, "tag", Object(tags::delete)),
     on("POST", "/v2/tags/{tag_id}/resources", 204, "tag", Object(|state, name, body| tags::assign(state, name, body, true))),
     on("DELETE", "/v2/tags/{tag_id}/resources", 204, "tag", Object(|state, name, body| tags::assign(state, name, body, false))),
+    on("GET", "/v2/volumes", 200, "volume", List),
+    on("POST", "/v2/volumes", 201, "volume", Create(volumes::create)),
+    on("POST", "/v2/volumes/{volume_id}/actions", 202, "action", Object(volumes::attach)),
+    on("DELETE", "/v2/volumes/{volume_id}", 204, "volume", Object(volumes::delete)),
     on("GET", "/v2/vpcs", 200, "vpc", List),
     on("POST", "/v2/vpcs", 201, "vpc", Create(vpcs::create)),
     on("PATCH", "/v2/vpcs/{vpc_id}", 200, "vpc", Object(vpcs::update)),

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::LazyLock;
 
 use regex_lite::Regex;
 use serde_json::Value as Json;
@@ -13,10 +14,13 @@ type Checked<T = ()> = Result<T, String>;
 pub(super) struct Contract(Json);
 
 impl Contract {
-    pub(super) fn from_env() -> std::io::Result<Option<Self>> {
-        let path = std::env::var_os("INFERADB_SCHEMA_DIR").map(|folder| Path::new(&folder).join("digitalocean/openapi.json"));
-        let Some(path) = path.filter(|path| path.exists()) else { return Ok(None) };
-        Ok(Some(Self(serde_json::from_slice(&std::fs::read(path)?)?)))
+    /// A document that cannot be read has no operations, so that every call is a violation.
+    pub(super) fn from_env() -> Option<&'static Self> {
+        static CONTRACT: LazyLock<Option<Contract>> = LazyLock::new(|| {
+            let path = Path::new(&std::env::var_os("INFERADB_SCHEMA_DIR")?).join("digitalocean/openapi.json");
+            path.exists().then(|| Contract(serde_json::from_slice(&std::fs::read(&path).unwrap_or_default()).unwrap_or_default()))
+        });
+        CONTRACT.as_ref()
     }
 
     fn resolve<'a>(&'a self, mut node: &'a Json) -> &'a Json {

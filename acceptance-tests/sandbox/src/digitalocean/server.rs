@@ -18,7 +18,7 @@ use tokio_util::sync::DropGuard;
 use super::contract::Contract;
 use super::state::{Refusal, Shared, State, id_text};
 use super::{api, spaces};
-use crate::form_encoding::decode;
+use crate::form_encoding::pairs;
 use crate::http_server;
 use crate::ledger::{Answer, Fault, Ledger, Plane, Ticket};
 
@@ -30,11 +30,10 @@ type Handled = (Ticket, http::Result<Response<Bytes>>);
 struct Server {
     state: Shared,
     ledger: Ledger,
-    contract: Option<Contract>,
 }
 
-pub(super) async fn start(state: Shared, ledger: Ledger, contract: Option<Contract>) -> io::Result<(SocketAddr, DropGuard)> {
-    let server = Arc::new(Server { state, ledger, contract });
+pub(super) async fn start(state: Shared, ledger: Ledger) -> io::Result<(SocketAddr, DropGuard)> {
+    let server = Arc::new(Server { state, ledger });
     http_server::start(0, service_fn(move |request| Arc::clone(&server).handle(request))).await
 }
 
@@ -42,9 +41,7 @@ impl Server {
     async fn handle(self: Arc<Self>, request: Request<Incoming>) -> io::Result<Response<Full<Bytes>>> {
         let (parts, body) = request.into_parts();
         let body = body.collect().await.map_err(io::Error::other)?.to_bytes();
-        let pairs =
-            parts.uri.query().unwrap_or_default().split_terminator('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
-        let query: Query = pairs.map(|(name, value)| (decode(name), decode(value))).collect();
+        let query = pairs(parts.uri.query().unwrap_or_default());
         let (ticket, response) = match spaces::Request::parse(&parts, &query, &body) {
             Some(request) => self.spaces(&request).await,
             None => self.api(&parts, &query, &body).await,
@@ -92,7 +89,7 @@ impl Server {
             ticket.failed(&code);
             (status, json!({ "id": code, "message": message }))
         });
-        if let Some(contract) = &self.contract {
+        if let Some(contract) = Contract::from_env() {
             let request = contract.check_request(method, path, query, body).err();
             state.violations.extend(request.map(|error| format!("request `{method} {path}`: {error}")));
             let response = contract.check_response(method, path, status, &json).err();

@@ -34,9 +34,10 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
         "CreateBucket" if state.buckets.contains_key(&request.bucket) => return refuse(409, "BucketAlreadyExists"),
         "CreateBucket" if !(3..=63).contains(&request.bucket.len()) => return refuse(400, "InvalidBucketName"),
         "CreateBucket" => {
-            state
-                .buckets
-                .insert(request.bucket.clone(), Bucket { region: request.region.clone(), is_public, ..Bucket::default() });
+            state.buckets.insert(
+                request.bucket.clone(),
+                Bucket { region: request.region.clone(), is_public, misses: 1, ..Bucket::default() },
+            );
             return Ok(Response::default());
         }
         _ => {}
@@ -44,6 +45,10 @@ pub(super) fn execute(state: &mut State, request: &Request<'_>) -> Reply {
     let Some(bucket) = state.buckets.get_mut(&request.bucket).filter(|bucket| bucket.region == request.region) else {
         return refuse(404, "NoSuchBucket");
     };
+    if bucket.misses > 0 {
+        bucket.misses -= 1;
+        return refuse(404, "NoSuchBucket");
+    }
     match request.action() {
         "HeadBucket" => {}
         "DeleteBucket" if !bucket.objects.is_empty() || !bucket.uploads.is_empty() => return refuse(409, "BucketNotEmpty"),

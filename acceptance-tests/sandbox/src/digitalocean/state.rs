@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 
 use crate::image_factory::schematics::Schematics;
 use crate::instance_host::InstanceHost;
+pub(super) use crate::json::{items, merge, text};
 
 pub(super) const TEAM: &str = "5df3e300-4a17-4e24-ab7c-20ca6c9fc25b";
 
@@ -79,6 +80,8 @@ pub(super) struct Bucket {
     pub(super) is_foreign: bool,
     pub(super) is_public: bool,
     pub(super) is_versioned: bool,
+    /// Number of requests that do not find the new bucket yet (TFD).
+    pub(super) misses: u8,
     pub(super) lifecycle: Option<Bytes>,
     /// ID and content of each version by key, oldest first. Delete markers have no content.
     pub(super) objects: BTreeMap<String, Vec<(String, Option<Bytes>)>>,
@@ -167,6 +170,11 @@ impl State {
         if let Some(vpc) = object["vpc_uuid"].as_str() {
             self.busy_vpcs.insert(vpc.to_owned(), Instant::now() + self.config.change_time);
         }
+        // Nothing promises that a Droplet's volumes are detached when it is gone. TFD detaches them first.
+        let attached = self.all("volume").filter(|volume| items(&volume["droplet_ids"]).contains(&object["id"]));
+        for volume in attached.map(|volume| id_text(&volume["id"])).collect::<Vec<_>>() {
+            self.complete_later("volume", volume, serde_json::json!({ "droplet_ids": [] }));
+        }
         Ok(object)
     }
 
@@ -203,21 +211,7 @@ impl Shared {
     }
 }
 
-pub(super) fn text(json: &Json) -> &str {
-    json.as_str().unwrap_or_default()
-}
-
-pub(super) fn items(json: &Json) -> &[Json] {
-    json.as_array().map_or(&[], Vec::as_slice)
-}
-
 /// Returns an ID, which is a number or a string.
 pub(super) fn id_text(id: &Json) -> String {
     id.as_str().map_or_else(|| id.to_string(), str::to_owned)
-}
-
-pub(super) fn merge(object: &mut Json, fields: &Json) {
-    for (name, value) in fields.as_object().into_iter().flatten() {
-        object[name] = value.clone();
-    }
 }

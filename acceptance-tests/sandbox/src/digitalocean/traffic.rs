@@ -1,37 +1,20 @@
 //! Connections through load balancers, and their health checks.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 
 use ipnet::IpNet;
 use serde_json::Value as Json;
 
 use super::api::firewalls::allows_load_balancer;
-use super::state::{Shared, State, items, text};
-use crate::load_balancer::{Listener, Route, Routes, accepts_connections};
+use super::state::{State, items, text};
+use crate::load_balancer::Route;
+use crate::load_balancer::ports::Port;
 
-const INTERVAL: Duration = Duration::from_millis(100);
-
-/// A port of a load balancer.
-#[derive(Default)]
-struct Port {
-    firewall: Json,
-    /// Where each target is checked, and where it gets connections.
-    targets: Vec<(SocketAddrV4, Route)>,
-}
-
-impl Routes for Mutex<Port> {
-    fn choose(&self, client: SocketAddr, _: u16) -> Route {
-        let port = self.lock().unwrap_or_else(PoisonError::into_inner);
-        let lists = |name: &str| items(&port.firewall[name]).iter().any(|entry| contains(text(entry), client.ip()));
-        // An empty allow list allows everyone.
-        if lists("deny") || !(items(&port.firewall["allow"]).is_empty() || lists("allow")) {
-            return Route::Lost;
-        }
-        port.targets.get(rand::random_range(0..port.targets.len().max(1))).map_or(Route::Refused, |(_, route)| *route)
-    }
+/// An empty allow list allows everyone.
+fn allows(firewall: &Json, client: IpAddr) -> bool {
+    let lists = |name: &str| items(&firewall[name]).iter().any(|entry| contains(text(entry), client));
+    !lists("deny") && (items(&firewall["allow"]).is_empty() || lists("allow"))
 }
 
 fn contains(entry: &str, client: IpAddr) -> bool {
@@ -42,30 +25,7 @@ fn contains(entry: &str, client: IpAddr) -> bool {
     }
 }
 
-/// Opens and closes the ports of load balancers, and checks their targets. Never returns.
-pub(super) async fn run(state: Shared) {
-    let mut open: BTreeMap<SocketAddrV4, (Arc<Mutex<Port>>, Listener)> = BTreeMap::new();
-    loop {
-        let ports = ports(&state.lock());
-        open.retain(|address, _| ports.contains_key(address));
-        for (address, mut port) in ports {
-            for (check, route) in std::mem::take(&mut port.targets) {
-                if accepts_connections(*address.ip(), check, Duration::from_secs(1)).await {
-                    port.targets.push((check, route));
-                }
-            }
-            if let Some((current, _)) = open.get(&address) {
-                *current.lock().unwrap_or_else(PoisonError::into_inner) = port;
-            } else {
-                let port = Arc::new(Mutex::new(port));
-                open.insert(address, (Arc::clone(&port), Listener::open(*address.ip(), address.port(), port).await));
-            }
-        }
-        tokio::time::sleep(INTERVAL).await;
-    }
-}
-
-fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
+pub(super) fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
     let number = |json: &Json| json.as_u64().and_then(|port| u16::try_from(port).ok()).unwrap_or_default();
     let mut ports = BTreeMap::new();
     for balancer in state.all("load_balancer") {
@@ -85,7 +45,9 @@ fn ports(state: &State) -> BTreeMap<SocketAddrV4, Port> {
                     reach(droplet, &rule["target_port"]).map_or(Route::Lost, Route::To),
                 ))
             });
-            let port = Port { firewall: balancer["firewall"].clone(), targets: targets.collect() };
+            let firewall = balancer["firewall"].clone();
+            let reject = Box::new(move |client| (!allows(&firewall, client)).then_some(Route::Lost));
+            let port = Port { reject, targets: targets.collect() };
             ports.insert(SocketAddrV4::new(address, number(&rule["entry_port"])), port);
         }
     }

@@ -8,8 +8,8 @@ use super::store::{Key, Resource};
 
 /// Key of the taint with which kubelets register if a cloud controller manager has to initialize their node.
 pub(crate) const UNINITIALIZED: &str = "node.cloudprovider.kubernetes.io/uninitialized";
-/// Name of the controller's image, without registry and tag.
-const IMAGE: &str = "/provider-aws/cloud-controller-manager:";
+/// End of the name of each cloud's image.
+const IMAGE: &str = "cloud-controller-manager:";
 
 /// A Node object that the controller has to look at.
 pub(crate) struct CloudNode {
@@ -27,8 +27,18 @@ impl KubeCluster {
     /// Returns the nodes that are not initialized or not ready. Returns none if no DaemonSet runs the controller.
     pub(crate) fn cloud_nodes(&self) -> Vec<CloudNode> {
         let store = self.store();
+        // A container does not start while the Secret of one of its variables is missing.
+        let has_value = |variable: &Json| {
+            let source = &variable["valueFrom"]["secretKeyRef"];
+            source["key"].as_str().is_none_or(|field| {
+                let mut secrets = store.list(Resource::Secrets, Some("kube-system"));
+                secrets.any(|(key, secret)| source["name"] == key.name && secret["data"][field].is_string())
+            })
+        };
         let runs_controller = |set: &Json| {
-            set["spec"]["template"]["spec"]["containers"][0]["image"].as_str().is_some_and(|image| image.contains(IMAGE))
+            let container = &set["spec"]["template"]["spec"]["containers"][0];
+            container["image"].as_str().is_some_and(|image| image.contains(IMAGE))
+                && container["env"].as_array().into_iter().flatten().all(has_value)
         };
         if !store.list(Resource::DaemonSets, Some("kube-system")).any(|(_, set)| runs_controller(set)) {
             return Vec::new();
@@ -57,7 +67,9 @@ impl KubeCluster {
         self.change(|store| {
             let Some(mut node) = store.get(&Key::node(name)).cloned() else { return };
             node["spec"]["providerID"] = json!(provider_id);
-            node["metadata"]["labels"]["topology.k8s.aws/zone-id"] = json!(provider_id.split('/').nth(3));
+            if let Some(path) = provider_id.strip_prefix("aws:///") {
+                node["metadata"]["labels"]["topology.k8s.aws/zone-id"] = json!(path.split('/').next());
+            }
             if let Some(taints) = node["spec"]["taints"].as_array_mut() {
                 taints.retain(|taint| !is_uninitialized(taint));
             }

@@ -15,6 +15,7 @@ pub(super) enum Resource {
     Namespaces,
     Budgets,
     ConfigMaps,
+    Secrets,
     ServiceAccounts,
     Services,
     DaemonSets,
@@ -26,12 +27,13 @@ pub(super) enum Resource {
 }
 
 impl Resource {
-    pub(super) const ALL: [Self; 13] = [
+    pub(super) const ALL: [Self; 14] = [
         Self::Nodes,
         Self::Pods,
         Self::Namespaces,
         Self::Budgets,
         Self::ConfigMaps,
+        Self::Secrets,
         Self::ServiceAccounts,
         Self::Services,
         Self::DaemonSets,
@@ -50,6 +52,7 @@ impl Resource {
             Self::Namespaces => ("namespaces", "Namespace", "v1"),
             Self::Budgets => ("poddisruptionbudgets", "PodDisruptionBudget", "policy/v1"),
             Self::ConfigMaps => ("configmaps", "ConfigMap", "v1"),
+            Self::Secrets => ("secrets", "Secret", "v1"),
             Self::ServiceAccounts => ("serviceaccounts", "ServiceAccount", "v1"),
             Self::Services => ("services", "Service", "v1"),
             Self::DaemonSets => ("daemonsets", "DaemonSet", "apps/v1"),

@@ -25,6 +25,24 @@ pub struct Matcher {
     pub skip: u32,
 }
 
+/// Selects the call of a hook: a [`Matcher`], or a function.
+pub trait Trigger: Send + 'static {
+    /// Gets each executed call, until it returns true.
+    fn fires(&mut self, call: &Call) -> bool;
+}
+
+impl Trigger for Matcher {
+    fn fires(&mut self, call: &Call) -> bool {
+        self.take(call)
+    }
+}
+
+impl<F: FnMut(&Call) -> bool + Send + 'static> Trigger for F {
+    fn fires(&mut self, call: &Call) -> bool {
+        self(call)
+    }
+}
+
 impl Matcher {
     /// Matches every call.
     pub fn any() -> Self {

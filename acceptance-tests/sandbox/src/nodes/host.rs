@@ -11,7 +11,7 @@ use super::state::{Availability, BootFailure, Health, Node, Stage, System};
 use super::timing::Timing;
 use super::{api, boot, installer, service_accounts};
 use crate::image_factory::schematics::Schematics;
-use crate::instance_host::{Instance, InstanceHost};
+use crate::instance_host::{Instance, InstanceHost, UserData};
 use crate::kube_api::KubeCluster;
 use crate::ledger::Ledger;
 
@@ -265,6 +265,14 @@ impl InstanceHost for NodeHost {
         self.runtime().state.update(|state| {
             if let Some(node) = state.nodes.get_mut(instance_id) {
                 node.instance.instance_profile = instance_profile;
+            }
+        });
+    }
+
+    fn user_data_changed(&self, instance_id: &str, user_data: UserData) {
+        self.runtime().state.update(|state| {
+            if let Some(node) = state.nodes.get_mut(instance_id) {
+                node.instance.user_data = user_data;
             }
         });
     }

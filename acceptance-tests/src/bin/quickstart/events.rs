@@ -22,6 +22,7 @@ impl Events {
     /// Returns a line for each change that a successful call made; none for reads.
     pub(crate) fn describe(&mut self, call: &Call) -> Vec<String> {
         match call.plane {
+            Plane::Cloud if call.action.contains('.') => google_change(call).into_iter().collect(),
             Plane::Cloud => self.cloud_change(call),
             Plane::Talos => self.node_change(call).into_iter().collect(),
             Plane::Kubernetes if call.action.ends_with("/readyz") => vec!["Kubernetes API is ready".to_owned()],
@@ -97,6 +98,28 @@ impl Resource {
     fn text(&self) -> String {
         format!("{} {}", self.kind, self.name).trim_end().to_owned()
     }
+}
+
+/// Google's actions are such as `instances.insert`.
+fn google_change(call: &Call) -> Option<String> {
+    let (collection, verb) = call.action.split_once('.')?;
+    let sign = match verb {
+        "insert" | "create" => '+',
+        "delete" => '-',
+        _ => return None,
+    };
+    let kind = match collection {
+        "networks" => "network",
+        "subnetworks" => "subnet",
+        "firewalls" => "firewall rule",
+        "globalForwardingRules" => "load balancer port",
+        "images" => "Talos image",
+        "instances" => "instance",
+        "serviceAccounts" => "service account",
+        "buckets" => "bucket",
+        _ => return None,
+    };
+    Some(format!("{sign} {kind} {}", call.detail["Name"].as_str()?))
 }
 
 /// Returns the `Name` tag in a call's parameters: `TagSpecification.1.Tag.3.Key` has its value in `….Value`.

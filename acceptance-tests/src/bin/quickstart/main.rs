@@ -58,15 +58,14 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
     console.heading("Start the sandbox");
     console.step(match options.cloud {
         Cloud::Aws => "Starting the sandbox (the first start installs moto)...",
-        Cloud::DigitalOcean => "Starting the sandbox...",
+        Cloud::DigitalOcean | Cloud::Gcp => "Starting the sandbox...",
     });
     let sandbox = options.cloud.start().await?;
     console.complete(format!("Sandbox ready, with network {}", sandbox.vpc_cidr()));
 
     let mut workspace = Workspace::new(tool, Install::Mirror, sandbox.env())?;
     workspace.copy_from(&repository().join("examples/quickstart"))?;
-    let variables =
-        format!("provider_type = {:?}\ncidr_block    = {:?}\n", options.cloud.name().to_lowercase(), sandbox.vpc_cidr());
+    let variables = format!("provider_type = {:?}\ncidr_block    = {:?}\n", options.cloud.provider_type(), sandbox.vpc_cidr());
     workspace.write("terraform.tfvars", &variables)?;
     workspace.set(LOG, "INFO");
     let mut terraform = Terraform { console, progress: Progress::new(console, sandbox.ledger()), workspace };
@@ -100,7 +99,7 @@ async fn quickstart(console: &Console, options: &Options) -> Result<()> {
 
     console.heading("Next steps");
     console.text("  make quickstart KEEP=1   Keep the region running and explore it");
-    console.text("  make sandbox             Run your own configuration on a simulated AWS");
+    console.text("  make sandbox             Run your own configuration in the simulated clouds");
     Ok(())
 }
 
@@ -183,8 +182,13 @@ fn summary(resources: &[Object]) -> String {
         *counts.entry(&resource.kind).or_default() += 1;
     }
     let counts = counts.into_iter().map(|(kind, count)| {
-        let plural = if count == 1 { "" } else { "s" };
-        format!("{count} {}{plural}", kind.replace('-', " "))
+        let noun = match (count, kind.strip_suffix('y').filter(|stem| !stem.ends_with(['a', 'e']))) {
+            (1, _) => kind.to_owned(),
+            (_, Some(stem)) => format!("{stem}ies"),
+            _ if kind.ends_with('s') => format!("{kind}es"),
+            _ => format!("{kind}s"),
+        };
+        format!("{count} {}", noun.replace('-', " "))
     });
     counts.collect::<Vec<_>>().join(", ")
 }

@@ -54,7 +54,7 @@ async fn run(options: Options) -> Result<(), Box<dyn std::error::Error>> {
     let control = Control::start(Arc::clone(&sandbox), options.control_port).await?;
 
     let cli_config = folder.write_cli_config()?;
-    let mut env = sandbox.env();
+    let mut env = sandbox.env_of_all_clouds();
     env.push(("SANDBOX_CONTROL_URL".to_owned(), control.url()));
     env.push(("SANDBOX_NETWORK".to_owned(), sandbox.vpc_cidr().to_string()));
     env.extend(cli_config.iter().map(|path| ("TF_CLI_CONFIG_FILE".to_owned(), path.display().to_string())));
@@ -97,6 +97,7 @@ To use it, run these commands in another terminal:
   terraform apply
 
 {provider}
+For another cloud, set `TF_VAR_provider_type` to `gcp` or `digitalocean`.
 To list all cloud resources, run `curl {control}/inventory`.
 
 Press Ctrl-C to stop the sandbox. This deletes everything in it.

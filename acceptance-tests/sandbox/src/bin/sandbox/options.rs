@@ -8,12 +8,12 @@ use clap::value_parser;
 use sandbox::NUMBERS;
 
 const DIFFERENCES: &str = "\
-Differences from AWS:
+Differences from the real clouds:
   - VPCs must be inside SANDBOX_NETWORK, because this computer answers its addresses.
   - Plain HTTP counts as TLS, for example in bucket policies.
   - Security groups apply to load balancers and their targets, not to direct connections to nodes.";
 
-/// Run a simulated AWS with Talos nodes on this computer, for Terraform and OpenTofu
+/// Simulate AWS, DigitalOcean, Google Cloud and Talos nodes on this computer, for Terraform and OpenTofu
 ///
 /// The sandbox runs until Ctrl-C. It writes `env.sh`, a script that sets up Terraform and the AWS CLI to use it.
 #[derive(Debug, Parser)]

@@ -25,12 +25,12 @@ pub(super) fn region(slug: &Json) -> Result<Json, Refusal> {
 }
 
 pub(super) fn sizes() -> Vec<Json> {
-    let size = |vcpus: u32| {
+    let size = |(slug, vcpus, memory, disk): (&str, u32, u32, u32)| {
         json!({
-            "slug": format!("s-{vcpus}vcpu-{}gb", 2 * vcpus),
+            "slug": slug,
             "vcpus": vcpus,
-            "memory": 2048 * vcpus,
-            "disk": 40 * vcpus,
+            "memory": 1024 * memory,
+            "disk": disk,
             "transfer": 4,
             "price_monthly": 12 * vcpus,
             "price_hourly": f64::from(12 * vcpus) / 672.0,
@@ -39,5 +39,12 @@ pub(super) fn sizes() -> Vec<Json> {
             "description": "Basic",
         })
     };
-    [2, 4, 8].map(size).into()
+    let sizes = [
+        ("s-2vcpu-4gb", 2, 4, 80),
+        ("s-4vcpu-8gb", 4, 8, 160),
+        ("s-8vcpu-16gb", 8, 16, 320),
+        ("s-4vcpu-16gb-amd", 4, 16, 200),
+        ("m-2vcpu-16gb", 2, 16, 50),
+    ];
+    sizes.map(size).into()
 }

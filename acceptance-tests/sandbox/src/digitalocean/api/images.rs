@@ -23,6 +23,12 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
     ))
 }
 
+/// An image that is deleted, or whose import has failed, is not a 404 (TFD).
+pub(super) fn delete(state: &mut State, id: &str, _: &Json) -> Result<Json, Refusal> {
+    let deleted = state.remove("image", id).ok().filter(|image| image["status"] != "deleted");
+    deleted.ok_or_else(|| Refusal::invalid("Image Can not delete an already deleted image."))
+}
+
 /// Returns the schematic and the version in an image of an Image Factory. The cloud cannot read xz, and has no arm64 (docs).
 fn content(state: &State, url: &str) -> Option<(String, String)> {
     let [scheme, "", host, "image", schematic, version, "digital-ocean-amd64.raw.gz"] = url.split('/').collect::<Vec<_>>()[..]

@@ -1,19 +1,23 @@
-//! AWS' cloud controller manager on a control-plane node: initializes Node objects, and deletes those whose instance is gone
+//! The cloud controller manager on a control-plane node: initializes Node objects, and deletes those whose instance is gone
 //! (`controllers/node` and `controllers/nodelifecycle` of k8s.io/cloud-provider).
 
 use std::sync::Arc;
 
 use tokio::time::sleep;
 
+use crate::instance_host::Platform;
 use crate::kube_api::{CloudNode, KubeCluster};
 use crate::nodes::runtime::Runtime;
 use crate::nodes::state::{Node, State, provider_id};
 
-/// Runs while its DaemonSet exists, the Kubernetes API responds, and the instance has credentials for AWS.
+/// Runs while its DaemonSet exists, the Kubernetes API responds, and the instance has credentials for its cloud.
 pub(super) async fn run(runtime: &Runtime, id: &str) {
     let state = &runtime.state;
     let connect = |state: &State| {
-        let node = state.nodes.get(id).filter(|node| node.is_control_plane() && node.instance.instance_profile.is_some())?;
+        let node = state.nodes.get(id).filter(|node| {
+            node.is_control_plane()
+                && (node.instance.instance_profile.is_some() || node.instance.platform == Platform::DigitalOcean)
+        })?;
         Some(Arc::clone(&state.kubernetes[state.reachable_kubernetes(&node.cluster_key()?)?]))
     };
     loop {

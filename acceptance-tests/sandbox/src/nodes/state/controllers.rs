@@ -158,6 +158,11 @@ impl Outputs {
 pub(crate) fn provider_id(node: &Node) -> String {
     match node.instance.platform {
         Platform::Aws => format!("aws:///{}/{}", node.instance.zone, node.instance.instance_id),
+        Platform::Gcp => {
+            // `NAME.ZONE.c.PROJECT.internal`
+            let project = node.instance.private_dns_name.rsplit('.').nth(1).unwrap_or_default();
+            format!("gce://{project}/{}/{}", node.instance.zone, node.instance.instance_id)
+        }
         Platform::DigitalOcean => format!("digitalocean://{}", node.instance.instance_id),
     }
 }

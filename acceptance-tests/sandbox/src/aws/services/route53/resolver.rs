@@ -113,7 +113,8 @@ fn has_healthy_targets(cloud: &Cloud, address: Ipv4Addr) -> bool {
 
 /// Runs an HTTPS health check. Accepts any certificate, and status codes from 200 to 399.
 async fn passes(config: &Element) -> bool {
-    let host = config.text_of("FullyQualifiedDomainName").trim_end_matches('.').to_owned();
+    let field = if config.text_of("IPAddress").is_empty() { "FullyQualifiedDomainName" } else { "IPAddress" };
+    let host = config.text_of(field).trim_end_matches('.').to_owned();
     let port: u16 = config.text_of("Port").parse().unwrap_or(443);
     let path = config.text_of("ResourcePath").to_owned();
     let record_check = tokio::time::timeout(LIMIT, async { status(&host, port, &path).await.ok().flatten() }).await;

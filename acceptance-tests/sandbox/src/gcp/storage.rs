@@ -1,0 +1,5 @@
+//! Cloud Storage's JSON API.
+
+pub(super) mod buckets;
+pub(super) mod objects;
+pub(super) mod uploads;

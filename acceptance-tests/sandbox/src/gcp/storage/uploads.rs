@@ -1,0 +1,77 @@
+//! Simple and resumable uploads (docs, "Perform resumable uploads").
+
+use serde_json::json;
+
+use super::objects::{split, store};
+use crate::gcp::state::{State, Upload};
+use crate::gcp::wire::{Outcome, Refusal, Reply, Request, require};
+use crate::json::{merge, text};
+
+/// The size of all chunks but the last must be a multiple of this.
+const QUANTUM: usize = 256 << 10;
+
+pub(in crate::gcp) fn start(state: &mut State, request: &Request, key: &str) -> Outcome<Reply> {
+    // Google's Go client sends chunks with POST.
+    if request.query.contains_key("upload_id") {
+        return append(state, request, key);
+    }
+    let (kind, generation_to_match) = (request.parameter("uploadType"), request.parameter("ifGenerationMatch").to_owned());
+    let mut metadata = json!({ "bucket": state.get(&format!("b/{}", split(key).0))?["name"], "name": request.parameter("name") });
+    if kind == "resumable" {
+        merge(&mut metadata, &request.body);
+    }
+    require((1..=1024).contains(&text(&metadata["name"]).len()), "The name of an object must have 1 to 1024 bytes.")?;
+    match kind {
+        "media" => store(state, &metadata, &generation_to_match, request.bytes.clone()).map(Reply::Json),
+        "resumable" => {
+            let id = state.id();
+            let location = format!("http://{}{}?uploadType=resumable&upload_id={id}", request.header("host"), request.path);
+            state.hidden.uploads.insert(id, Upload { metadata, generation_to_match, content: Vec::new(), result: None });
+            Ok(Reply::Empty(200, Some(("location", location))))
+        }
+        _ => Err(Refusal::unsupported("this type of upload")),
+    }
+}
+
+/// Reads `bytes 0-9/10`, `bytes 0-9/*` or `bytes */10`, and returns the offset and the total size.
+fn content_range(request: &Request) -> Option<(usize, Option<usize>)> {
+    let size = request.bytes.len();
+    if request.header("content-range").is_empty() {
+        return Some((0, Some(size)));
+    }
+    let (range, total) = request.header("content-range").strip_prefix("bytes ")?.split_once('/')?;
+    let offset = match range.split_once('-') {
+        Some((first, last)) => first.parse::<usize>().ok().filter(|first| size > 0 && last.parse() == Ok(first + size - 1))?,
+        None => (range == "*" && size == 0).then_some(0)?,
+    };
+    Some((offset, total.parse().ok()))
+}
+
+pub(in crate::gcp) fn append(state: &mut State, request: &Request, key: &str) -> Outcome<Reply> {
+    let id = request.parameter("upload_id");
+    let upload = state.hidden.uploads.get_mut(id).ok_or_else(|| Refusal::not_found(key))?;
+    if let Some(result) = &upload.result {
+        return Ok(Reply::Json(result.clone()));
+    }
+    let (offset, total) = content_range(request).ok_or_else(|| Refusal::invalid("Failed to parse Content-Range header."))?;
+    let (stored, size) = (upload.content.len(), request.bytes.len());
+    require(offset <= stored, "The upload offset exceeds the already uploaded size.")?;
+    require(total == Some(offset + size) || size.is_multiple_of(QUANTUM), "The size of a chunk must be a multiple of 256 KiB.")?;
+    upload.content.extend(request.bytes.get(stored - offset..).unwrap_or_default());
+    if total != Some(upload.content.len()) {
+        if request.header("x-guploader-no-308") == "yes" {
+            return Ok(Reply::Empty(200, Some(("x-http-status-code-override", "308".to_owned()))));
+        }
+        return Ok(Reply::Empty(308, upload.content.len().checked_sub(1).map(|last| ("range", format!("bytes=0-{last}")))));
+    }
+    let mut upload = state.hidden.uploads.remove(id).ok_or_else(|| Refusal::not_found(key))?;
+    let result = store(state, &upload.metadata, &upload.generation_to_match, std::mem::take(&mut upload.content).into())?;
+    state.hidden.uploads.insert(id.to_owned(), Upload { result: Some(result.clone()), ..upload });
+    Ok(Reply::Json(result))
+}
+
+/// Success has the status 499.
+pub(in crate::gcp) fn cancel(state: &mut State, request: &Request, key: &str) -> Outcome<Reply> {
+    let upload = state.hidden.uploads.remove(request.parameter("upload_id"));
+    upload.map(|_| Reply::Empty(499, None)).ok_or_else(|| Refusal::not_found(key))
+}

@@ -1,0 +1,57 @@
+//! Keeps the ports of a cloud's load balancers open, and checks their targets.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr, SocketAddrV4};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use super::{Listener, Route, Routes, accepts_connections};
+
+const INTERVAL: Duration = Duration::from_millis(200);
+
+/// A port of a load balancer.
+pub(crate) struct Port {
+    /// Returns what happens to a client that is not allowed.
+    pub(crate) reject: Box<dyn Fn(IpAddr) -> Option<Route> + Send>,
+    /// Where each target is checked, and where it gets connections.
+    pub(crate) targets: Vec<(SocketAddrV4, Route)>,
+}
+
+impl Routes for Mutex<Port> {
+    fn choose(&self, client: SocketAddr, _: u16) -> Route {
+        let port = self.lock().unwrap_or_else(PoisonError::into_inner);
+        let target = port.targets.get(rand::random_range(0..port.targets.len().max(1)));
+        (port.reject)(client.ip()).unwrap_or(target.map_or(Route::Refused, |(_, route)| *route))
+    }
+}
+
+/// Serves ports until the guard is dropped. Before each round of checks, `ports` gets the addresses that passed the last one.
+pub(crate) fn serve(ports: impl Fn(BTreeSet<SocketAddrV4>) -> BTreeMap<SocketAddrV4, Port> + Send + 'static) -> DropGuard {
+    let stop = CancellationToken::new();
+    tokio::spawn(stop.clone().run_until_cancelled_owned(async move {
+        let mut open: BTreeMap<SocketAddrV4, (Arc<Mutex<Port>>, Listener)> = BTreeMap::new();
+        let mut healthy = BTreeSet::new();
+        loop {
+            let ports = ports(std::mem::take(&mut healthy));
+            open.retain(|address, _| ports.contains_key(address));
+            for (address, mut port) in ports {
+                for (check, route) in std::mem::take(&mut port.targets) {
+                    if healthy.contains(&check) || accepts_connections(*address.ip(), check, Duration::from_secs(1)).await {
+                        healthy.insert(check);
+                        port.targets.push((check, route));
+                    }
+                }
+                if let Some((current, _)) = open.get(&address) {
+                    *current.lock().unwrap_or_else(PoisonError::into_inner) = port;
+                } else {
+                    let port = Arc::new(Mutex::new(port));
+                    open.insert(address, (Arc::clone(&port), Listener::open(*address.ip(), address.port(), port).await));
+                }
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }));
+    stop.drop_guard()
+}

@@ -1,0 +1,56 @@
+terraform {
+  required_providers {
+    inferadb = {
+      source = "inferadb/inferadb"
+    }
+  }
+}
+
+variable "test" {
+  description = "What the steps of the test change."
+  type        = map(string)
+}
+
+provider "inferadb" {
+  environment         = var.test.environment
+  allowed_account_ids = [var.test.account]
+}
+
+resource "inferadb_region" "test" {
+  name          = "nyc1"
+  provider_type = var.test.cloud
+  cidr_block    = var.test.cidr_block
+}
+
+resource "inferadb_cluster" "test" {
+  name               = "test"
+  region_id          = inferadb_region.test.id
+  talos_version      = var.test.talos
+  kubernetes_version = var.test.kubernetes
+  ingress            = true
+
+  control_plane {
+    count        = 3
+    machine_type = "medium"
+  }
+
+  worker_pool {
+    name         = "general"
+    count        = var.test.workers
+    machine_type = var.test.worker_type
+  }
+}
+
+resource "inferadb_fdb_backup" "test" {
+  name      = "inferadb-${var.test.environment}-backup"
+  region_id = inferadb_region.test.id
+}
+
+output "ids" {
+  description = "Address and ID of each resource, in the order of imports."
+  value = [
+    ["inferadb_region.test", inferadb_region.test.id],
+    ["inferadb_cluster.test", inferadb_cluster.test.id],
+    ["inferadb_fdb_backup.test", inferadb_fdb_backup.test.id],
+  ]
+}
