@@ -20,5 +20,11 @@ fn main() -> ExitCode {
         docker: Some(|_, settings| Box::pin(clouds_docker::connect(settings))),
         #[cfg(not(feature = "docker"))]
         docker: None,
+        #[cfg(feature = "gcp")]
+        gcp: Some(|cloud_region, settings| {
+            Box::pin(std::future::ready(clouds_gcp::connect(&cloud_region.provider_region, &settings)))
+        }),
+        #[cfg(not(feature = "gcp"))]
+        gcp: None,
     })
 }

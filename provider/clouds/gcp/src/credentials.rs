@@ -1,0 +1,100 @@
+//! Finds credentials in the order of the `hashicorp/google` provider.
+
+use std::fmt::Display;
+
+use clouds::gcp::GcpSettings;
+use clouds::{Error, Result};
+use google_cloud_auth::credentials::{
+    Builder, CacheableResource, Credentials, CredentialsProvider, EntityTag, external_account, external_account_authorized_user,
+    impersonated, service_account, user_account,
+};
+use google_cloud_auth::errors::CredentialsError;
+use http::header::AUTHORIZATION;
+use http::{Extensions, HeaderMap, HeaderValue};
+use serde_json::Value;
+use zeroize::Zeroizing;
+
+use crate::failure::missing_credentials;
+
+/// Returns the first of these environment variables that is not empty.
+pub(crate) fn variable(names: &[&str]) -> Option<String> {
+    names.iter().find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
+}
+
+pub(crate) fn find(settings: &GcpSettings) -> Result<Credentials> {
+    // Either setting takes precedence over both variables.
+    let (token, key) = match (&settings.access_token, &settings.credentials) {
+        (None, None) => (
+            variable(&["GOOGLE_OAUTH_ACCESS_TOKEN"]).map(Zeroizing::new),
+            variable(&["GOOGLE_CREDENTIALS", "GOOGLE_CLOUD_KEYFILE_JSON", "GCLOUD_KEYFILE_JSON"]).map(Zeroizing::new),
+        ),
+        (token, key) => (token.clone(), key.clone()),
+    };
+    let source = match (token, key) {
+        (Some(token), _) => AccessToken::new(&token)?.into(),
+        (None, Some(key)) => from_key(&key)?,
+        (None, None) => Builder::default().build().map_err(|error| missing_credentials(&error.to_string()))?,
+    };
+    let account = settings.impersonate_service_account.clone().or_else(|| variable(&["GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]));
+    let Some(account) = account else { return Ok(source) };
+    let builder = impersonated::Builder::from_source_credentials(source).with_target_principal(account);
+    builder.build().map_err(|error| invalid("impersonate_service_account", error))
+}
+
+fn invalid(setting: &'static str, message: impl Display) -> Error {
+    Error::Settings { setting, message: message.to_string() }
+}
+
+/// `key` is JSON, or the path of a file with it. No message quotes it.
+fn from_key(key: &str) -> Result<Credentials> {
+    let path = key.strip_prefix("~/").zip(std::env::home_dir()).map_or_else(|| key.into(), |(path, home)| home.join(path));
+    let file = if key.contains('{') { None } else { std::fs::read_to_string(path).ok().map(Zeroizing::new) };
+    let json: Value = serde_json::from_str(file.as_deref().map_or(key, String::as_str))
+        .map_err(|_| invalid("credentials", "it must be JSON, or the path of a readable file with JSON"))?;
+    let credentials = match json["type"].as_str() {
+        Some("service_account") => service_account::Builder::new(json).build(),
+        Some("authorized_user") => user_account::Builder::new(json).build(),
+        Some("external_account") => external_account::Builder::new(json).build(),
+        Some("external_account_authorized_user") => external_account_authorized_user::Builder::new(json).build(),
+        Some("impersonated_service_account") => impersonated::Builder::new(json).build(),
+        _ => return Err(invalid("credentials", "it must have a `type` such as `service_account` or `external_account`")),
+    };
+    credentials.map_err(|error| invalid("credentials", error))
+}
+
+/// A token that cannot be refreshed. `Debug` hides sensitive headers.
+#[derive(Debug)]
+struct AccessToken(HeaderValue);
+
+impl AccessToken {
+    fn new(token: &str) -> Result<Self> {
+        let mut header = HeaderValue::from_str(&Zeroizing::new(format!("Bearer {}", token.trim())))
+            .map_err(|_| invalid("access_token", "it must not contain control characters"))?;
+        header.set_sensitive(true);
+        Ok(Self(header))
+    }
+}
+
+impl CredentialsProvider for AccessToken {
+    async fn headers(&self, _: Extensions) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
+        Ok(CacheableResource::New { entity_tag: EntityTag::new(), data: HeaderMap::from_iter([(AUTHORIZATION, self.0.clone())]) })
+    }
+
+    async fn universe_domain(&self) -> Option<String> {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn never_prints_secrets() {
+        for key in ["hunter2", r#"{"private_key": "hunter2"#, r#"{"type": "hunter2"}"#] {
+            let message = from_key(key).unwrap_err().to_string();
+            assert!(message.starts_with("`credentials`: it must") && !message.contains("hunter2"), "{message}");
+        }
+        assert!(!format!("{:?}", AccessToken::new("hunter2").unwrap()).contains("hunter2"));
+    }
+}

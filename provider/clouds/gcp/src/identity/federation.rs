@@ -1,0 +1,191 @@
+//! Workload identity federation: a pool whose provider has the public keys of the cluster, so that nothing must be published.
+//!
+//! Google keeps a deleted pool for 30 days, and blocks its ID. A new cluster with the same name restores it. Its provider was
+//! disabled before the deletion, so the old keys get no new tokens.
+
+use async_trait::async_trait;
+use clouds::ResourceKind::Cluster;
+use clouds::{AnchorResource, ClusterRef, Error, Result, TokenIssuer, TokenIssuerApi, TokenIssuerSpec};
+use http::Method;
+use serde_json::{Value, json};
+
+use crate::anchors::{self, Anchor};
+use crate::client::Gcp;
+use crate::compute::drift;
+use crate::failure::{EXISTS, has_code, if_exists, poll};
+use crate::rest::{Request, items, text};
+
+/// Google only compares it with the tokens.
+const DEFAULT_ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
+
+/// A pool or a provider.
+struct Object<'a> {
+    cloud: &'a Gcp,
+    collection: String,
+    id: &'a str,
+    id_parameter: &'static str,
+    /// To get, create, update and undelete it.
+    permissions: [&'static str; 4],
+}
+
+fn pool<'a>(cloud: &'a Gcp, cluster: &'a Anchor) -> Object<'a> {
+    Object {
+        cloud,
+        collection: format!("projects/{}/locations/global/workloadIdentityPools", cloud.project()),
+        id: &cluster.record.id,
+        id_parameter: "workloadIdentityPoolId",
+        permissions: [
+            "iam.workloadIdentityPools.get",
+            "iam.workloadIdentityPools.create",
+            "iam.workloadIdentityPools.update",
+            "iam.workloadIdentityPools.undelete",
+        ],
+    }
+}
+
+fn provider<'a>(cloud: &'a Gcp, cluster: &'a Anchor) -> Object<'a> {
+    Object {
+        cloud,
+        collection: format!("{}/providers", pool(cloud, cluster).path()),
+        id: "kubernetes",
+        id_parameter: "workloadIdentityPoolProviderId",
+        permissions: [
+            "iam.workloadIdentityPoolProviders.get",
+            "iam.workloadIdentityPoolProviders.create",
+            "iam.workloadIdentityPoolProviders.update",
+            "iam.workloadIdentityPoolProviders.undelete",
+        ],
+    }
+}
+
+fn provider_settings(cluster: &Anchor, keys: &str) -> Value {
+    json!({
+        "description": cluster.owner(),
+        "disabled": false,
+        "attributeMapping": { "google.subject": "assertion.sub" },
+        "oidc": { "issuerUri": cluster.record.issuer, "jwksJson": keys },
+    })
+}
+
+/// Returns what decides whose tokens an object accepts. Google can reformat the keys.
+fn trust(object: &Value) -> Value {
+    let oidc = &object["oidc"];
+    let keys: Value = serde_json::from_str(&text(&oidc["jwksJson"])).unwrap_or_default();
+    json!([object["disabled"] == true, object["attributeMapping"], oidc["issuerUri"], items(&oidc["allowedAudiences"]), keys])
+}
+
+fn is_deleted(object: &Value) -> bool {
+    object["state"] == "DELETED"
+}
+
+impl Object<'_> {
+    fn path(&self) -> String {
+        format!("{}/{}", self.collection, self.id)
+    }
+
+    async fn read(&self) -> Result<Option<Value>> {
+        if_exists(self.cloud.iam.request(self.permissions[0], Method::GET, &self.path()).send().await)
+    }
+
+    async fn active(&self) -> Result<Option<Value>> {
+        Ok(self.read().await?.filter(|object| !is_deleted(object)))
+    }
+
+    /// Sends a change, and waits for its operation.
+    async fn change(&self, request: Request<'_>, before: Option<&Value>) -> Result<()> {
+        let (call, object, mut poll) = (request.operation, format!("`{}`", self.path()), poll());
+        let sent = request.send().await;
+        // It fails if it is repeated after a lost response.
+        if has_code(&sent, EXISTS) || (sent.is_err() && self.read().await?.as_ref() != before) {
+            return Ok(());
+        }
+        let mut operation = sent?;
+        while operation["done"] != true {
+            poll.pause_or_timeout(&object, "changed").await?;
+            operation = self.cloud.iam.request(self.permissions[0], Method::GET, &text(&operation["name"])).send().await?;
+        }
+        operation
+            .get("error")
+            .map_or(Ok(()), |error| Err(Error::Failed { operation: call, object, message: text(&error["message"]) }))
+    }
+
+    /// Creates, restores and updates the object until it has the desired `fields`.
+    async fn apply(&self, desired: &Value, fields: &str) -> Result<()> {
+        let (iam, path, [_, create, update, undelete]) = (&self.cloud.iam, self.path(), self.permissions);
+        let (object, mut poll) = (format!("`{path}`"), poll());
+        loop {
+            let current = self.read().await?;
+            let request = match &current {
+                None => iam.request(create, Method::POST, &self.collection).query(self.id_parameter, self.id).json(desired),
+                Some(current) if current["description"] != desired["description"] => {
+                    return Err(Error::NotOwned { object, message: "choose another `name` for the cluster".to_owned() });
+                }
+                Some(current) if is_deleted(current) => {
+                    iam.request(undelete, Method::POST, &format!("{path}:undelete")).json(&json!({}))
+                }
+                Some(current) if trust(current) == trust(desired) => return Ok(()),
+                Some(_) => iam.request(update, Method::PATCH, &path).query("updateMask", fields).json(desired),
+            };
+            self.change(request, current.as_ref()).await?;
+            if self.read().await? == current {
+                poll.pause_or_timeout(&object, "changed").await?;
+            }
+        }
+    }
+}
+
+async fn issuer(cloud: &Gcp, cluster: &Anchor, url: &str) -> Result<TokenIssuer> {
+    // Audiences and principals need the number of the project.
+    let number = format!("projects/{}/", cloud.project_number().await?);
+    let id = provider(cloud, cluster).path().replacen(&format!("projects/{}/", cloud.project()), &number, 1);
+    Ok(TokenIssuer { url: url.to_owned(), provider_id: Some(id) })
+}
+
+pub(crate) async fn recorded(cloud: &Gcp, cluster: &Anchor) -> Result<Option<TokenIssuer>> {
+    let Some(url) = &cluster.record.issuer else { return Ok(None) };
+    issuer(cloud, cluster, url).await.map(Some)
+}
+
+pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
+    if cluster.record.issuer.is_none() {
+        return Ok(());
+    }
+    let (pool, provider) = (pool(cloud, cluster), provider(cloud, cluster));
+    if let Some(current) = pool.active().await?.filter(|pool| pool["description"] == cluster.owner()) {
+        if let Some(current) = provider.active().await? {
+            let request = cloud.iam.request(provider.permissions[2], Method::PATCH, &provider.path());
+            provider.change(request.query("updateMask", "disabled").json(&json!({ "disabled": true })), Some(&current)).await?;
+        }
+        pool.change(cloud.iam.request("iam.workloadIdentityPools.delete", Method::DELETE, &pool.path()), Some(&current)).await?;
+    }
+    cluster.update(cloud, &|anchor| anchor.record.issuer = None).await.map(drop)
+}
+
+#[async_trait]
+impl TokenIssuerApi for Gcp {
+    async fn apply_token_issuer(&self, cluster: &ClusterRef, spec: &TokenIssuerSpec) -> Result<TokenIssuer> {
+        let url = spec.url.as_deref().unwrap_or(DEFAULT_ISSUER);
+        let cluster = anchors::require(self, Cluster, &cluster.anchor_id).await?;
+        // Once the anchor has the issuer, the cluster cannot be deleted without the permission for this read.
+        pool(self, &cluster).read().await?;
+        // First, so that a deletion finds what an interrupted apply has created.
+        let cluster = &cluster.update(self, &|anchor| anchor.record.issuer = Some(url.to_owned())).await?;
+        pool(self, cluster).apply(&json!({ "description": cluster.owner(), "disabled": false }), "disabled").await?;
+        let fields = "disabled,attributeMapping,oidc.allowed_audiences,oidc.issuer_uri,oidc.jwks_json";
+        provider(self, cluster).apply(&provider_settings(cluster, &spec.keys), fields).await?;
+        issuer(self, cluster, url).await
+    }
+
+    async fn token_issuer_drift(&self, cluster: &AnchorResource, keys: Option<&str>) -> Result<Vec<String>> {
+        let cluster = anchors::cached(self, Cluster, &cluster.id).await?.filter(|cluster| cluster.record.issuer.is_some());
+        let Some(cluster) = &cluster else { return Ok(Vec::new()) };
+        let is_enabled = pool(self, cluster).active().await?.map(|pool| pool["disabled"] != true);
+        if let Some(change) = drift("workload identity pool", &cluster.record.id, is_enabled) {
+            return Ok(vec![change]);
+        }
+        let is_intact = provider(self, cluster).active().await?.map(|current| {
+            trust(&current) == trust(&provider_settings(cluster, keys.unwrap_or(&text(&current["oidc"]["jwksJson"]))))
+        });
+        Ok(Vec::from_iter(drift("the provider of workload identity pool", &cluster.record.id, is_intact)))
+    }
+}

@@ -1,0 +1,6 @@
+//! Cloud Storage.
+
+mod bucket;
+mod transfer;
+
+pub(crate) use self::bucket::StorageBucket;

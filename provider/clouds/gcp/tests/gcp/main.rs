@@ -1,0 +1,9 @@
+//! Tests of the client against the simulated Google Cloud, without nodes.
+
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod failures;
+mod fixture;
+mod interruptions;
+mod lifecycle;
+mod permissions;
