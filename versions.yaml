@@ -25,6 +25,10 @@ kubernetes:
   source: all of talos.kubernetes. The preferred version is the newest that Flux, Cilium and cert-manager support too.
 
 # The provider installs it in clusters with `cloud_integration`.
+digitalocean_cloud_controller_manager:
+  version: v0.1.68
+
+# The provider installs it in clusters with `cloud_integration`.
 aws_cloud_controller_manager:
   by_kubernetes:
     "1.26": v1.26.14
@@ -40,6 +44,10 @@ aws_cloud_controller_manager:
     "1.36": v1.36.1
     "1.37": v1.37.0
   source: kubernetes/k8s.io, the published images of provider-aws; v1.36.1 and v1.37.0 from the image list of kubermatic/kubeone
+
+gcp_cloud_controller_manager:
+  version: v35.0.0
+  source: kubernetes/cloud-provider-gcp, deploy/packages/default/manifest.yaml
 
 flux:
   # Since v2.9.3, `spec.images` is merged by field like in kustomize (changelog of kustomize-controller 1.9.4).
@@ -275,6 +283,37 @@ pod_identity_webhook:
   # renovate: datasource=docker depName=public.ecr.aws/eks/amazon-eks-pod-identity-webhook
   preferred: v0.6.17
   source: aws/amazon-eks-pod-identity-webhook v0.6.17; .github/workflows/build.yaml names the image (May 2026)
+
+# The volume drivers of Google Cloud and DigitalOcean, and their sidecars.
+pd_csi_driver:
+  # renovate: datasource=docker depName=registry.k8s.io/cloud-provider-gcp/gcp-compute-persistent-disk-csi-driver
+  preferred: v1.26.0
+  source: kubernetes-sigs/gcp-compute-persistent-disk-csi-driver, deploy/kubernetes/images/stable-master (August 2026)
+
+digitalocean_csi_driver:
+  # renovate: datasource=docker depName=docker.io/digitalocean/do-csi-plugin
+  preferred: v4.16.0
+  source: digitalocean/csi-digitalocean v4.16.0. Its README lists Kubernetes up to 1.35
+
+csi_provisioner:
+  # renovate: datasource=docker depName=registry.k8s.io/sig-storage/csi-provisioner
+  preferred: v6.1.0
+  source: digitalocean/csi-digitalocean v4.16.0, deploy/kubernetes/releases
+
+csi_attacher:
+  # renovate: datasource=docker depName=registry.k8s.io/sig-storage/csi-attacher
+  preferred: v4.10.0
+  source: digitalocean/csi-digitalocean v4.16.0, deploy/kubernetes/releases
+
+csi_resizer:
+  # renovate: datasource=docker depName=registry.k8s.io/sig-storage/csi-resizer
+  preferred: v2.0.0
+  source: digitalocean/csi-digitalocean v4.16.0, deploy/kubernetes/releases
+
+csi_node_driver_registrar:
+  # renovate: datasource=docker depName=registry.k8s.io/sig-storage/csi-node-driver-registrar
+  preferred: v2.15.0
+  source: digitalocean/csi-digitalocean v4.16.0, deploy/kubernetes/releases
 
 # Odd patch versions need a CPU with AVX.
 foundationdb:

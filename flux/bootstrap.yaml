@@ -15,6 +15,13 @@ metadata:
 stringData:
   TAILNET_DNS_NAME: unknown.ts.net
 ---
+# On DigitalOcean, the provider writes the token of the cloud's controllers into it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: digitalocean
+  namespace: kube-system
+---
 # FoundationDB's operator writes the cluster file into it.
 apiVersion: v1
 kind: ConfigMap

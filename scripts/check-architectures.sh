@@ -11,6 +11,8 @@ failed=()
 for image in $images; do
   # They run on no Graviton node, and `flux inferadb bootstrap` checks them.
   [[ ! $image =~ /(engine|control|dashboard)[:@] ]] || continue
+  # DigitalOcean has no droplets with arm64.
+  [[ $image != docker.io/digitalocean/* ]] || continue
   for wanted in amd64 arm64; do
     # For an image without an index, skopeo succeeds with whichever architecture it has.
     if actual=$(skopeo --command-timeout 2m --override-os linux --override-arch "$wanted" inspect --retry-times 3 --config \

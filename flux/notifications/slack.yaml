@@ -24,6 +24,7 @@ spec:
   eventMetadata:
     cluster: ${CLUSTER_NAME}
     region: ${REGION}
+    cloud: ${PROVIDER_TYPE}
     role: ${DATABASE_ROLE} # a failure in a standby region affects no client
   eventSources:
     - kind: Kustomization

@@ -7,6 +7,7 @@
 
 pub mod api_server;
 mod cached;
+pub mod clouds;
 pub mod machinery;
 pub mod oracle;
 mod paths;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use test_support::clouds;
 use xshell::{Shell, cmd};
 
 use crate::tools::{self, Toolbox, Unavailable};
@@ -42,9 +43,15 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
 
 /// Validates all clusters with the built plugin. Without a folder of schemas, checks only the rules that need none.
 pub(crate) fn validate(sh: &Shell, schemas: Option<&Path>) -> Result<()> {
+    validate_clusters(sh, schemas, &sh.current_dir(), &[])?;
+    validate_clusters(sh, schemas, clouds::copy().path(), &clouds::clusters())
+        .context("the tree is invalid for the clusters on other clouds in test-support/src/clouds.rs")
+}
+
+fn validate_clusters(sh: &Shell, schemas: Option<&Path>, repository: &Path, clusters: &[&str]) -> Result<()> {
     let plugin = built(sh, "flux-inferadb");
-    let charts = ".build/charts/{{.Chart}}-{{.Version}}";
-    let validate = cmd!(sh, "{plugin} validate --waived --chart-location {charts}");
+    let charts = sh.current_dir().join(".build/charts/{{.Chart}}-{{.Version}}");
+    let validate = cmd!(sh, "{plugin} validate {clusters...} --repo {repository} --waived --chart-location {charts}");
     // Envoy Gateway's chart has these definitions in a subchart.
     let is_gateway = |chart: &PathBuf| chart.file_name().is_some_and(|name| name.to_string_lossy().starts_with("gateway-helm-"));
     let gateway = sh.read_dir(".build/charts")?.into_iter().find(is_gateway).context(".build/charts lacks gateway-helm")?;

@@ -1,15 +1,15 @@
-//! What clusters on AWS have in addition.
+//! What clusters use of AWS.
 
 use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::tree::{BuiltObject, built_objects, clusters, files, read, yaml};
+use crate::tree::{BuiltObject, built_objects, clusters, files, objects_on_other_clouds, read, yaml};
 
 /// Returns workload, namespace and service account of the documented roles. The tests of the
 /// Terraform tree compare the same table with the roles' trust policies.
 fn documented_roles() -> BTreeSet<[String; 3]> {
-    let page = read("flux/infrastructure/aws/README.md");
+    let page = read("flux/infrastructure/shared/README.md");
     let rows = page.lines().skip_while(|line| !line.starts_with("| workload |")).take_while(|line| line.starts_with('|')).skip(2);
     let cells = |row: &str| [1, 2, 3].map(|column| row.split('|').nth(column).unwrap().trim().trim_matches('`').to_owned());
     rows.map(cells).collect()
@@ -32,10 +32,12 @@ fn service_account(built: &BuiltObject) -> &str {
 
 #[test]
 #[ignore = "needs flux-oracle"]
-fn workloads_on_aws_assume_the_documented_roles() {
-    let objects = built_objects();
-    for cluster in clusters() {
-        let settings = yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"));
+fn workloads_on_every_cloud_assume_the_documented_roles() {
+    const ONLY_ON_AWS: [&str; 3] = ["cluster-autoscaler", "ebs-csi-driver", "node-termination-handler"];
+    let moved = objects_on_other_clouds();
+    let moved = test_support::clouds::clusters().map(|cluster| (cluster, moved.as_slice()));
+    for (cluster, objects) in clusters().map(|cluster| (cluster, built_objects())).chain(moved) {
+        let settings = crate::apps::find(objects, cluster, "ConfigMap", "cluster-settings");
         let setting = |name: &str| settings["data"][name].as_str().unwrap();
         let prefix = format!("{}:role/{}-{}-", setting("ACCOUNT_ID"), setting("ENVIRONMENT"), setting("REGION"));
         let mut roles = BTreeSet::new();
@@ -50,6 +52,7 @@ fn workloads_on_aws_assume_the_documented_roles() {
         match setting("ENVIRONMENT") {
             "dev" => expected.clear(),
             "trial" => expected.retain(|[workload, ..]| ["ebs-csi-driver", "external-secrets"].contains(&workload.as_str())),
+            _ if setting("PROVIDER_TYPE") != "aws" => expected.retain(|[workload, ..]| !ONLY_ON_AWS.contains(&workload.as_str())),
             _ => {}
         }
         assert_eq!(roles, expected, "{cluster}");
@@ -60,7 +63,8 @@ fn workloads_on_aws_assume_the_documented_roles() {
 #[ignore = "needs flux-oracle"]
 fn clusters_on_aws_have_a_storage_class_for_databases() {
     let objects = built_objects();
-    let is_on_aws = |cluster: &&str| yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]["ACCOUNT_ID"] != "";
+    let is_on_aws =
+        |cluster: &&str| yaml(&format!("flux/clusters/{cluster}/cluster-settings.yaml"))["data"]["PROVIDER_TYPE"] == "aws";
     let on_aws: Vec<&str> = clusters().filter(is_on_aws).collect();
     assert!(!on_aws.is_empty());
     for cluster in on_aws {

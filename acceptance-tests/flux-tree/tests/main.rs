@@ -11,6 +11,7 @@ mod apps;
 mod architectures;
 mod aws;
 mod backup_credentials;
+mod clouds;
 mod clusters;
 mod database;
 mod database_scripts;

@@ -97,6 +97,7 @@ fn essential_objects_are_never_pruned() {
         }
         let mut expected = BTreeSet::from([
             ("CiliumClusterwideNetworkPolicy", "default-deny"),
+            ("CiliumClusterwideNetworkPolicy", "deny-metadata-service"),
             ("ConfigMap", "cluster-settings"),
             ("FluxInstance", "flux"),
             ("FoundationDBCluster", "inferadb-fdb"),

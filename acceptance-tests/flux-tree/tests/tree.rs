@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use serde_json::Value as Json;
-use test_support::{cached, oracle, program, repository};
+use test_support::{cached, clouds, oracle, program, repository};
 
 /// Clusters that must exist. `flux inferadb new-region` adds others.
 pub(crate) const REQUIRED: [&str; 6] = ["dev-local", "prod-nyc1", "prod-sfo1", "staging-nyc1", "staging-sfo1", "trial-nyc1"];
@@ -86,18 +86,25 @@ pub(crate) fn files(directory: &str) -> BTreeMap<String, String> {
 /// Returns the objects of all clusters.
 pub(crate) fn built_objects() -> &'static [BuiltObject] {
     static OBJECTS: OnceLock<Vec<BuiltObject>> = OnceLock::new();
-    OBJECTS.get_or_init(build)
+    OBJECTS.get_or_init(|| build("flux-tree", || walk(repository(), clusters())))
 }
 
-fn build() -> Vec<BuiltObject> {
+/// Returns the objects of the clusters in [`clouds::MOVED`].
+pub(crate) fn objects_on_other_clouds() -> Vec<BuiltObject> {
+    build("flux-tree-clouds", || walk(clouds::copy().path(), clouds::clusters()))
+}
+
+fn walk(root: &Path, clusters: impl IntoIterator<Item = &'static str>) -> String {
+    let clusters: Vec<&str> = clusters.into_iter().collect();
+    oracle::run("flux-oracle", &[&["walk", "-objects", root.to_str().unwrap()], clusters.as_slice()].concat(), "")
+}
+
+fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
     let entries = fs::read_dir(repository().join("flux")).unwrap().map(|entry| entry.unwrap().path());
     let mut inputs: Vec<PathBuf> = entries.filter(|path| !path.ends_with("plugins")).collect();
-    inputs.extend([repository().join(".sourceignore"), program("flux-oracle")]);
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("flux-tree");
-    cached(&folder, &inputs, |folder| {
-        let arguments: Vec<&str> = ["walk", "-objects", repository().to_str().unwrap()].into_iter().chain(clusters()).collect();
-        fs::write(folder.join("objects"), oracle::run("flux-oracle", &arguments, "")).unwrap();
-    });
+    inputs.extend([repository().join(".sourceignore"), repository().join("test-support/src/clouds.rs"), program("flux-oracle")]);
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(cache);
+    cached(&folder, &inputs, |folder| fs::write(folder.join("objects"), walk()).unwrap());
     let parse = |line: &str| {
         let mut line: Json = serde_json::from_str(line).unwrap();
         BuiltObject {

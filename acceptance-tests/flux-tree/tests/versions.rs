@@ -125,19 +125,18 @@ fn manifests_use_the_preferred_versions() {
     assert_eq!([&flagger["url"], &flagger["ref"]["tag"]], [&versions["flagger"]["chart"], &versions["flagger"]["preferred"]]);
     let approver = read("flux/infrastructure/base/controllers/kubelet-serving-cert-approver/deployment.yaml");
     assert!(approver.contains(&format!("kubelet-serving-cert-approver:{}\n", preferred("kubelet_serving_cert_approver"))));
-    let snapshots = read("flux/infrastructure/base/controllers/etcd-snapshots/cronjob.yaml");
+    let snapshots = read("flux/infrastructure/shared/controllers/etcd-snapshots/cronjob.yaml");
     assert!(snapshots.contains(&format!("talos-backup:v{}\n", preferred("talos_backup"))));
     for (directory, component) in [("ebs-csi-driver", "ebs_csi_driver"), ("node-termination-handler", "node_termination_handler")]
     {
-        let source = &yaml(&format!("flux/infrastructure/aws/controllers/{directory}/source.yaml"))["spec"];
+        let source = &yaml(&format!("flux/clouds/aws/controllers/{directory}/source.yaml"))["spec"];
         assert_eq!([&source["url"], &source["ref"]["tag"]], [&versions[component]["chart"], &versions[component]["preferred"]]);
     }
-    let autoscaler =
-        |file: &str| yaml(&format!("flux/infrastructure/aws/controllers/cluster-autoscaler/{file}.yaml"))["spec"].take();
+    let autoscaler = |file: &str| yaml(&format!("flux/components/cluster-autoscaler/{file}.yaml"))["spec"].take();
     assert_eq!(autoscaler("source")["url"], versions["cluster_autoscaler_chart"]["chart"]);
     assert_eq!(autoscaler("helmrelease")["chart"]["spec"]["version"], preferred("cluster_autoscaler_chart"));
     assert_eq!(autoscaler("helmrelease")["values"]["image"]["tag"], versions["cluster_autoscaler"]["preferred"]);
-    let webhook = read("flux/infrastructure/aws/configs/pod-identity-webhook/deployment.yaml");
+    let webhook = read("flux/infrastructure/shared/configs/pod-identity-webhook/deployment.yaml");
     assert!(webhook.contains(&format!("pod-identity-webhook:v{}\n", preferred("pod_identity_webhook"))));
     assert!(read("flux/components/fdb-backup-credentials/pod.yaml").contains(&format!("aws-cli:{}\n", preferred("aws_cli"))));
     let kustomize = read("acceptance-tests/tools/kustomize/go.mod");

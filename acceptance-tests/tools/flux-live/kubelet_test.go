@@ -123,11 +123,17 @@ func (c *cluster) provision(claim object) error {
 	if provisioner == "" || node == nil {
 		return nil
 	}
-	chart, topology := "local-path-provisioner", hostnameLabel
-	if provisioner == "ebs.csi.aws.com" {
-		chart, topology = "aws-ebs-csi-driver", zoneLabel
+	var err error
+	topology := zoneLabel
+	switch c.cloud() {
+	case "docker":
+		topology, err = hostnameLabel, c.needOperator("local-path-provisioner")
+	case "aws":
+		err = c.needOperator("aws-ebs-csi-driver")
+	default:
+		err = errors.Join(c.need("CSIDriver.storage.k8s.io", "", provisioner), c.need("Deployment.apps", "kube-system", "csi-controller", "Available"))
 	}
-	if err := c.needOperator(chart); err != nil {
+	if err != nil {
 		return err
 	}
 	c.note("volume provisioners", "create a volume in the zone or on the node of its first pod")

@@ -1,8 +1,10 @@
 package live
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -25,6 +27,8 @@ var (
 	instanceTypes = map[string]resources{
 		"t3.medium": {2000, 4096}, "t3.xlarge": {4000, 16384}, "t3.2xlarge": {8000, 32768}, "t3a.xlarge": {4000, 16384},
 		"t4g.medium": {2000, 4096}, "t4g.large": {2000, 8192}, "r7g.large": {2000, 16384},
+		"e2-medium": {2000, 4096}, "e2-standard-2": {2000, 8192}, "e2-standard-4": {4000, 16384}, "n2-highmem-2": {2000, 16384},
+		"s-2vcpu-4gb": {2000, 4096}, "s-4vcpu-8gb": {4000, 8192}, "s-4vcpu-16gb-amd": {4000, 16384}, "m-2vcpu-16gb": {2000, 16384},
 	}
 	graviton = regexp.MustCompile(`^[a-z]+\d+g[a-z]*\.`)
 	// What Talos reserves, and the kubelet's eviction threshold.
@@ -37,14 +41,18 @@ var (
 // minimum size.
 func (c *cluster) startNodes(talos machineConfig) {
 	variables := readVariables(read(*repository, "terraform/environments", c.settings.text("ENVIRONMENT"), "terraform.tfvars"))
-	controlPlane := merged(variables.at("control_plane"), object{"labels": object{controlPlaneRole: ""}})
+	// As the environment's clouds.tf adapts a pool.
+	onCloud := func(name string, pool object) object {
+		return merged(pool, object{"machine_type": cmp.Or(variables.text("machine_types", c.cloud(), name), pool.text("machine_type"))})
+	}
+	controlPlane := merged(onCloud("control_plane", variables.at("control_plane")), object{"labels": object{controlPlaneRole: ""}})
 	if talos.taintsControlPlane() {
 		controlPlane["taints"] = []string{controlPlaneRole + ":NoSchedule"}
 	}
 	nodes := c.nodesOf("control-plane", controlPlane, reservedOnControlPlane)
 	for name := range variables.at("worker_pools") {
-		pool := merged(object{"labels": object{"inferadb.com/pool": name}}, variables.at("worker_pools", name))
-		if pool["spot"] != nil {
+		pool := merged(object{"labels": object{"inferadb.com/pool": name}}, onCloud(name, variables.at("worker_pools", name)))
+		if pool["spot"] != nil && c.cloud() != "digitalocean" {
 			pool.at("labels")["node.kubernetes.io/lifecycle"] = "spot"
 			pool["taints"] = append(pool.texts("taints"), "spot-instance=true:NoSchedule")
 		}
@@ -72,8 +80,8 @@ func (c *cluster) startNodes(talos machineConfig) {
 	c.standIn("Pod", c.preparePod)
 }
 
-func (c *cluster) isOnAWS() bool {
-	return c.settings.text("ACCOUNT_ID") != ""
+func (c *cluster) cloud() string {
+	return c.settings.text("PROVIDER_TYPE")
 }
 
 // nodesOf returns the nodes of a pool as the provider creates them.
@@ -81,8 +89,11 @@ func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes [
 	machineType, size := c.machineType(pool.text("machine_type"))
 	region := c.settings.text("PROVIDER_REGION")
 	zones := []string{region}
-	if c.isOnAWS() {
+	switch c.cloud() {
+	case "aws":
 		zones = []string{region + "a", region + "b", region + "c"}
+	case "gcp":
+		zones = []string{region + "-a", region + "-b", region + "-c"}
 	}
 	if own := pool.texts("zones"); own != nil {
 		zones = own
@@ -121,12 +132,13 @@ func (c *cluster) nodesOf(name string, pool object, reserved resources) (nodes [
 // machineType resolves an alias with the table in the provider's documentation. On Docker, the size is the limit of the node's
 // container.
 func (c *cluster) machineType(name string) (string, resources) {
-	row := regexp.MustCompile("(?m)^\\| `" + regexp.QuoteMeta(name) + "` \\| `(.+)` \\| `(.+)` \\|$")
-	if cells := row.FindStringSubmatch(read(*repository, "docs/index.md")); cells != nil {
-		name = cells[2]
-		if c.isOnAWS() {
-			name = cells[1]
-		}
+	cells := func(first string) []string {
+		row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(first) + ` \|.*`).FindString(read(*repository, "docs/index.md"))
+		return strings.Split(strings.Trim(row, "| "), " | ")
+	}
+	if row := cells("`" + name + "`"); len(row) > 1 {
+		heading := map[string]string{"aws": "AWS", "digitalocean": "DigitalOcean", "docker": "Docker", "gcp": "Google Cloud"}[c.cloud()]
+		name = strings.Trim(row[slices.Index(cells("machine type"), heading)], "`")
 	}
 	var cpus, gibibytes int64
 	if _, err := fmt.Sscanf(name, "%dcpu-%dgib", &cpus, &gibibytes); err == nil {

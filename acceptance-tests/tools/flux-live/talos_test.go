@@ -51,6 +51,9 @@ func (config machineConfig) taintsControlPlane() bool {
 func (c *cluster) startTalos(config machineConfig) {
 	c.note("Talos", "applies the boot manifests, and writes the Secrets of Talos service accounts")
 	c.note("cilium-operator", "defines the kinds of cilium.io")
+	if c.cloud() == "digitalocean" {
+		c.install("provider", newSecret("kube-system", "digitalocean", "access-token"))
+	}
 	var allowed []string
 	for _, document := range config {
 		for _, manifest := range document.list("cluster", "inlineManifests") {

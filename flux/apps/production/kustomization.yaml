@@ -1,7 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../aws
+  - ../shared
 images:
   - name: ghcr.io/inferadb/engine
     newTag: v1.2.3

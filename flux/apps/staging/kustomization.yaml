@@ -1,7 +1,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - ../aws
+  - ../shared
   - image-updates
 # The defaults apply until image-updates has found a build. ../image-repository would not match a tag with a variable.
 images:

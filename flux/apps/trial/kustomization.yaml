@@ -2,7 +2,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../without-canaries
-  - ../aws/keys
+  - ../shared/keys
 images:
   - name: ghcr.io/inferadb/engine
     newTag: a31e3c3

@@ -9,6 +9,8 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
   path: ./flux/infrastructure/ENVIRONMENT/operations
+  components:
+    - ../../../clouds/PROVIDER_TYPE/operations
   dependsOn:
     - name: configs
   interval: 1h

@@ -8,6 +8,8 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
   path: ./flux/infrastructure/ENVIRONMENT/controllers
+  components:
+    - ../../../clouds/PROVIDER_TYPE/controllers
   dependsOn:
     - name: sources
   interval: 1h
@@ -36,6 +38,8 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled # pruning it would delete everything it applies
 spec:
   path: ./flux/infrastructure/ENVIRONMENT/configs
+  components:
+    - ../../../clouds/PROVIDER_TYPE/workloads
   dependsOn:
     - name: controllers
   interval: 1h

@@ -11,6 +11,7 @@ spec:
   components:
     - ../roles/DATABASE_ROLE
     - ../modes/FDB_REDUNDANCY_MODE
+    - ../../clouds/PROVIDER_TYPE/workloads
   dependsOn:
     - name: configs
   interval: 1h

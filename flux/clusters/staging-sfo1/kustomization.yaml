@@ -56,6 +56,38 @@ replacements:
           delimiter: /
           index: 2
   - source:
+      kind: ConfigMap
+      name: cluster-settings
+      fieldPath: data.PROVIDER_TYPE
+    targets: # …/clouds/PROVIDER_TYPE/…
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: controllers|configs|operations
+        fieldPaths:
+          - spec.components.0
+        options:
+          delimiter: /
+          index: 4
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: apps
+        fieldPaths:
+          - spec.components.1
+        options:
+          delimiter: /
+          index: 3
+      - select:
+          group: kustomize.toolkit.fluxcd.io
+          kind: Kustomization
+          name: database
+        fieldPaths:
+          - spec.components.2
+        options:
+          delimiter: /
+          index: 3
+  - source:
       kind: FluxInstance
       name: flux
       fieldPath: spec.sync.kind

@@ -10,6 +10,7 @@ spec:
   path: ./flux/apps/ENVIRONMENT
   components:
     - ../roles/DATABASE_ROLE
+    - ../../clouds/PROVIDER_TYPE/workloads
   dependsOn:
     - name: database
   interval: 5m # Flagger starts a canary after Flux has found the change healthy, so only the next run sees it fail

@@ -1,4 +1,4 @@
-# The sizes are those of dev. ../aws and ../modes change them.
+# The sizes are those of dev. ../shared and ../modes change them.
 apiVersion: apps.foundationdb.org/v1beta2
 kind: FoundationDBCluster
 metadata:

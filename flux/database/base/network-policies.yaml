@@ -1,4 +1,4 @@
-# The storage component and ../aws allow further clients.
+# The storage component and ../shared allow further clients.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -157,9 +157,16 @@ impl<'a> Run<'a> {
     fn flux_live(&self) -> Result<()> {
         let (sh, root) = (self.sh, self.sh.current_dir());
         let definitions = flux::schemas(sh)?.join("crd-manifests");
-        let clusters = sh.var("CLUSTERS").unwrap_or_else(|_| "dev-local trial-nyc1 prod-nyc1".to_owned());
-        let test = cmd!(sh, ".build/bin/flux-live -test.v -test.timeout=30m -repository {root} -build {root}/.build");
-        Ok(test.arg("-definitions").arg(definitions).args(["-clusters", &clusters]).quiet().run()?)
+        let run = |repository: &std::path::Path, clusters: &str| {
+            let (root, flags) = (&root, ["-test.v", "-test.timeout=30m", "-clusters", clusters]);
+            let test = cmd!(sh, ".build/bin/flux-live {flags...} -repository {repository} -build {root}/.build");
+            test.arg("-definitions").arg(&definitions).quiet().run()
+        };
+        if let Ok(clusters) = sh.var("CLUSTERS") {
+            return Ok(run(&root, &clusters)?);
+        }
+        run(&root, "dev-local trial-nyc1 prod-nyc1")?;
+        Ok(run(test_support::clouds::copy().path(), "prod-sfo1 staging-nyc1")?)
     }
 
     fn go_tests(&self, GoTests { folder, program, skip }: GoTests) -> Result<()> {

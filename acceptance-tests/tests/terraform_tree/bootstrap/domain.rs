@@ -44,12 +44,30 @@ impl Resolver {
 }
 
 /// Flux' part is the same as in the trial.
-async fn create_and_destroy_staging(kind: Kind) {
+async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
     let (mut fork, resolver) = (Fork::start(kind).await, Resolver::start());
     for name in ["CONTROL_SMTP_HOST", "CONTROL_SMTP_USERNAME", "CONTROL_SMTP_PASSWORD", "TAILSCALE_ROUTER_AUTH_KEY"] {
         fork.variables.insert(format!("INFERADB_SECRET_{name}"), format!("planted-{name}"));
     }
-    fork.init("staging", "--domain staging.example.com --admin-cidrs 127.0.0.0/8").await;
+    let mut options = "--domain staging.example.com --admin-cidrs 127.0.0.0/8".to_owned();
+    fork.replace("terraform/environments/staging/regions.tf", "nyc1/aws", &format!("nyc1/{cloud}"));
+    if cloud == "gcp" {
+        fork.add_provider("google").await;
+        options += " --gcp-project inferadb-sandbox";
+        crate::tree::copy(&fork.path("terraform/regions/sfo1/gcp"), &fork.path("terraform/regions/nyc1/gcp"));
+        for (old, new) in [
+            ("sfo1", "nyc1"),
+            ("us-west1", "us-east4"),
+            ("us-east-1", "REPLICA"),
+            ("us-west-2", "us-east-1"),
+            ("REPLICA", "us-west-2"),
+        ] {
+            fork.replace("terraform/regions/nyc1/gcp/variables.tf", old, new);
+        }
+    } else if cloud == "digitalocean" {
+        fork.variables.insert("TF_VAR_digitalocean_controller_token".to_owned(), "dop_v1_planted".to_owned());
+    }
+    fork.init("staging", &options).await;
     let mut session =
         fork.spawn(&format!("flux inferadb bootstrap staging --yes --until infrastructure --resolver {}", resolver.address));
     session.wait_for("staging.example.com is not delegated").await;
@@ -71,6 +89,9 @@ async fn create_and_destroy_staging(kind: Kind) {
         assert_eq!(settings["nyc1"][key], generated[key], "{key}");
     }
 
+    assert_eq!(generated["PROVIDER_TYPE"], cloud);
+    fork.run("flux inferadb kubeconfig staging-nyc1").await.succeeds();
+
     let python = sandbox::python::interpreter().await.unwrap();
     let backup = format!(
         "import boto3; boto3.client('s3').put_object(Bucket='{}', Key='backup', Body=b'x')",
@@ -90,7 +111,19 @@ mod with_hashicorp_aws {
         #[tokio::test(flavor = "multi_thread")]
         #[ignore = "needs Terraform, Python and hashicorp/aws"]
         async fn staging_waits_for_its_delegation() {
-            create_and_destroy_staging(Kind::Terraform).await;
+            create_and_destroy_staging(Kind::Terraform, "aws").await;
+        }
+
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs Terraform, Python and hashicorp/aws"]
+        async fn staging_on_digitalocean() {
+            create_and_destroy_staging(Kind::Terraform, "digitalocean").await;
+        }
+
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs Terraform, Python, hashicorp/aws and hashicorp/google"]
+        async fn with_hashicorp_google() {
+            create_and_destroy_staging(Kind::Terraform, "gcp").await;
         }
     }
 }

@@ -14,7 +14,7 @@ use tokio::process::Command;
 
 use super::hosting::{self, READ_TOKEN, TAG};
 use super::session::{Ended, Session};
-use crate::aws_provider::AwsProvider;
+use crate::hashicorp::{HashicorpProvider, reattach};
 use crate::tree::copy;
 
 /// Runs its arguments on a terminal.
@@ -26,7 +26,7 @@ pub(super) struct Fork {
     pub(super) host: String,
     pub(super) variables: BTreeMap<String, String>,
     kind: Kind,
-    aws: Option<AwsProvider>,
+    providers: Vec<HashicorpProvider>,
     home: TempDir,
 }
 
@@ -46,9 +46,7 @@ impl Fork {
 
     pub(super) async fn start(kind: Kind) -> Self {
         let mut fork = Self::new(Sandbox::start(config()).await.unwrap(), kind).await;
-        let aws = AwsProvider::start(&fork.sandbox).await;
-        fork.variables.insert("TF_REATTACH_PROVIDERS".to_owned(), aws.reattach(kind));
-        fork.aws = Some(aws);
+        fork.add_provider("aws").await;
         // This machine answers the addresses of the sandbox's network.
         let network = fork.sandbox.vpc_cidr().to_string();
         fork.replace("terraform/environments/trial/terraform.tfvars", "10.6.0.0/16", &network);
@@ -57,14 +55,21 @@ impl Fork {
         fork
     }
 
+    pub(super) async fn add_provider(&mut self, name: &'static str) {
+        self.providers.push(HashicorpProvider::start(name, &self.sandbox).await);
+        self.variables.insert("TF_REATTACH_PROVIDERS".to_owned(), reattach(&self.providers, self.kind));
+    }
+
     async fn new(sandbox: Sandbox, kind: Kind) -> Self {
         let home = tempfile::tempdir().unwrap();
         let (origin, bin) = (home.path().join("origin.git"), home.path().join("bin"));
         let host = hosting::start(origin.clone());
-        let mut variables: BTreeMap<String, String> = sandbox.env().into_iter().collect();
+        let mut variables: BTreeMap<String, String> = sandbox.env_of_all_clouds().into_iter().collect();
+        // The plugin must select it.
+        variables.remove("GOOGLE_PROJECT");
         let path = format!("{}:/usr/bin:/bin", bin.display());
         variables.extend([("HOME", home.path().to_str().unwrap()), ("PATH", &path), ("GIT_PASSWORD", READ_TOKEN)].map(owned));
-        let fork = Self { sandbox, host, variables, kind, aws: None, home };
+        let fork = Self { sandbox, host, variables, kind, providers: Vec::new(), home };
 
         fs::create_dir(&bin).unwrap();
         symlink(Tool::find(kind).unwrap().program, bin.join(kind.program())).unwrap();

@@ -41,7 +41,7 @@ async fn generates_everything_from_one_file() {
     let placeholders =
         fork.run("grep -rE '210987654321|inferadb/deploy|inferadb-production-|\"inferadb.com\"' flux/clusters/prod-*").await;
     assert_eq!(placeholders.output, "");
-    assert_eq!(fork.run("grep -rh FDB_NODES flux/clusters/prod-*").await.output, "  FDB_NODES: \"3\"\n".repeat(2));
+    assert_eq!(fork.run("grep -rh FDB_NODES: flux/clusters/prod-*").await.output, "  FDB_NODES: \"3\"\n".repeat(2));
 
     // With only that file, a clone of the original gets the same result.
     let script = "git checkout -q HEAD~1 -- flux terraform && git rm -qf terraform/*/production/generated.auto.tfvars && \
@@ -98,4 +98,27 @@ async fn writes_nothing_unless_all_values_are_valid() {
     assert_eq!(fork.run("git status --porcelain").await.succeeds(), "");
     let linked = fork.run(&format!("mkdir ~/outside; ln -s ~/outside environments; flux inferadb init trial {values}")).await;
     assert_eq!((linked.code, fork.run("ls ~/outside").await.output.as_str()), (Some(2), ""));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform, Helm and Python"]
+async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
+    let fork = Fork::without_terraform().await;
+    let refuses = async |command: &str, message: &str| {
+        let output = fork.run(command).await.output;
+        assert!(output.contains(message), "{command}: {output}");
+    };
+    let (regions, bootstrap) = ("terraform/environments/production/regions.tf", "flux inferadb bootstrap production --yes");
+    fork.init("production", "--domain example.org").await;
+    fork.replace(regions, "sfo1/aws", "sfo1/gcp");
+    refuses(bootstrap, "`gcp_project` is missing").await;
+    refuses("flux inferadb init production", "Pass `--gcp-project`").await;
+    fork.replace(regions, "sfo1/gcp", "sfo1/aws");
+
+    fork.replace(regions, "nyc1/aws", "nyc1/digitalocean");
+    refuses("flux inferadb init production", "Pass `--admin-cidrs`").await;
+    fork.init("production", "--admin-cidrs 127.0.0.0/8 --digitalocean-team 00000000-0000-4000-8000-000000000000").await;
+    refuses(bootstrap, "Set `TF_VAR_digitalocean_controller_token`").await;
+    refuses(&format!("TF_VAR_digitalocean_controller_token=a {bootstrap}"), "but production is in 00000000-").await;
+    assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
 }

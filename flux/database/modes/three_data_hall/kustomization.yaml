@@ -7,10 +7,3 @@ patches:
   - path: cluster.yaml
     target:
       kind: FoundationDBCluster
-  - patch: |
-      - op: replace
-        path: /spec/minAvailable
-        value: 8
-    target:
-      kind: PodDisruptionBudget
-      name: fdb-(log|stateless)

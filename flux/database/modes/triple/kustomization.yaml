@@ -1,4 +1,4 @@
-# Three copies on five nodes, for regions without three zones.
+# Three copies on at least five nodes, for regions without three zones.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
@@ -8,10 +8,3 @@ patches:
         value: 3
     target:
       kind: FoundationDBCluster
-  - patch: |
-      - op: replace
-        path: /spec/minAvailable
-        value: 4
-    target:
-      kind: PodDisruptionBudget
-      name: fdb-(log|stateless)

@@ -2,7 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/controllers
-  - local-path-provisioner
   - quota.yaml
 patches:
   - path: registry-access.yaml

@@ -5,8 +5,8 @@ resources:
   - ../../base/configs/trivy-operator
   - issuer.yaml
   - regions.yaml
-  - ../../aws/configs
-  - ../../aws/foundationdb-ca
+  - ../../shared/configs
+  - ../../shared/foundationdb-ca
   - ../../../notifications
 patches:
   - path: gateway.yaml

@@ -4,12 +4,11 @@ resources:
   - ../../base/controllers
   - ../../base/controllers/flagger
   - ../../base/controllers/kubelet-serving-cert-approver
-  - ../../base/controllers/etcd-snapshots
   - ../../base/controllers/trivy-operator
   - quota.yaml
 components:
   - ../../base/observability/controllers
-  - ../../aws/controllers
+  - ../../shared/controllers
   - alertmanager
   - ../../base/controllers/kyverno/high-availability
 patches:

@@ -1,5 +1,5 @@
 # DNS challenges, because HTTP challenges only reach the active region. cert-manager uses its IAM role
-# (aws/controllers/kustomization.yaml).
+# (shared/controllers/kustomization.yaml).
 apiVersion: cert-manager.io/v1
 kind: ClusterIssuer
 metadata:
@@ -15,4 +15,4 @@ spec:
             - ${DNS_ZONE}
         dns01:
           route53:
-            region: ${PROVIDER_REGION}
+            region: ${AWS_REGION}

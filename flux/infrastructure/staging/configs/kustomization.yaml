@@ -4,8 +4,8 @@ resources:
   - ../../base/configs
   - ../../base/configs/trivy-operator
   - issuer.yaml
-  - ../../aws/configs
-  - ../../aws/foundationdb-ca
+  - ../../shared/configs
+  - ../../shared/foundationdb-ca
 components:
   - ../../base/observability/configs
   - ../../base/configs/kyverno/deny

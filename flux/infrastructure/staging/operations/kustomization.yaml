@@ -2,6 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/operations
-  - ../../aws/operations
+  - ../../shared/operations
 patches:
   - path: probe.yaml

@@ -2,8 +2,8 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/configs
-  - ../../aws/configs/secret-store
-  - ../../aws/foundationdb-ca
+  - ../../shared/configs/secret-store
+  - ../../shared/foundationdb-ca
   - issuer.yaml
 patches:
   - path: gateway.yaml

@@ -3,8 +3,25 @@ kind: Kustomization
 resources:
   - ../../base/controllers
   - ../../base/controllers/kubelet-serving-cert-approver
-  - ../../aws/controllers/admission-policies
-  - ../../aws/controllers/ebs-csi-driver
+  - ../../shared/controllers/admission-policies
   - quota.yaml
 components:
-  - ../../aws/controllers/external-secrets
+  - ../../shared/controllers/external-secrets
+# The trial's pools are fixed, so it leaves out these parts of the cloud's component.
+patches:
+  - target:
+      namespace: cluster-autoscaler|node-termination-handler
+    patch: |
+      apiVersion: v1
+      kind: Any
+      metadata:
+        name: any
+      $patch: delete
+  - target:
+      name: cluster-autoscaler|(aws-)?node-termination-handler
+    patch: |
+      apiVersion: v1
+      kind: Any
+      metadata:
+        name: any
+      $patch: delete

@@ -2,4 +2,14 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - ../../base/operations
-  - ../../aws/operations/monitors/nodes
+  - ../../shared/operations/monitors/nodes
+# The trial's pools are fixed, so it leaves out these parts of the cloud's component.
+patches:
+  - target:
+      namespace: cluster-autoscaler|node-termination-handler
+    patch: |
+      apiVersion: v1
+      kind: Any
+      metadata:
+        name: any
+      $patch: delete

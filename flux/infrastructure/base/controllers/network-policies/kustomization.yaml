@@ -5,3 +5,4 @@ resources:
   - default-deny.yaml
   - flux-system.yaml
   - kube-system.yaml
+  - metadata-service.yaml

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use inferadb_offline::environment::Environment;
 use serde::Deserialize;
 
 use crate::error::{Error, Result};
@@ -46,8 +47,14 @@ pub struct Cluster {
     pub environment: String,
     /// The InferaDB region, such as `nyc1`.
     pub region: String,
+    /// The cloud, such as `aws`.
+    pub provider_type: String,
     /// The cloud's region, such as `us-east-1`.
     pub provider_region: String,
+    /// The AWS region with its secrets and buckets. A cluster on Docker has none.
+    pub aws_region: Option<String>,
+    /// The project of a cluster on Google Cloud, once `init` has set it.
+    pub gcp_project: Option<String>,
     /// The folder that Flux syncs.
     pub folder: PathBuf,
     settings: BTreeMap<String, String>,
@@ -70,7 +77,7 @@ impl Fleet {
         for entry in std::fs::read_dir(&folder).map_err(unreadable)? {
             let folder = entry.map_err(unreadable)?.path();
             if folder.join(SETTINGS).exists() {
-                clusters.push(Cluster::read(folder)?);
+                clusters.push(Cluster::read(&root, folder)?);
             }
         }
         clusters.sort_by(|a, b| a.name.cmp(&b.name));
@@ -129,8 +136,13 @@ fn unknown<'a>(noun: &str, name: &str, known: impl Iterator<Item = &'a String>) 
     if known.is_empty() { error } else { error.next(format!("Available: {}.", Vec::from_iter(known).join(", "))) }
 }
 
+/// An invalid file must not stop a failover. The provider then uses `GOOGLE_PROJECT`, or asks for it.
+fn gcp_project(root: &Path, environment: &str) -> Option<String> {
+    Environment::open(root, environment).ok()?.partial_values().ok()??.text("gcp_project").map(str::to_owned)
+}
+
 impl Cluster {
-    fn read(folder: PathBuf) -> Result<Self> {
+    fn read(root: &Path, folder: PathBuf) -> Result<Self> {
         #[derive(Deserialize)]
         struct ConfigMap {
             data: BTreeMap<String, String>,
@@ -148,11 +160,15 @@ impl Cluster {
                 Error::new(format!("`{}` has no valid `{key}`", path.display())).next("Set it to letters, digits and hyphens.")
             })
         };
+        let provider_type = name("PROVIDER_TYPE")?;
         Ok(Self {
             name: name("CLUSTER_NAME")?,
             environment: name("ENVIRONMENT")?,
             region: name("REGION")?,
             provider_region: name("PROVIDER_REGION")?,
+            aws_region: (provider_type != "docker").then(|| name("AWS_REGION")).transpose()?,
+            gcp_project: if provider_type == "gcp" { gcp_project(root, &name("ENVIRONMENT")?) } else { None },
+            provider_type,
             folder,
             settings: data,
         })
@@ -160,13 +176,12 @@ impl Cluster {
 
     /// Returns the `id` of the `inferadb_cluster`.
     pub fn id(&self) -> String {
-        let cloud = if self.is_on_docker() { "docker" } else { "aws" };
-        format!("{}/{cloud}/{}/{}/{}", self.environment, self.provider_region, self.region, self.name)
+        format!("{}/{}/{}/{}/{}", self.environment, self.provider_type, self.provider_region, self.region, self.name)
     }
 
-    /// Whether the nodes are containers. Docker's only region is `local`.
+    /// Whether the nodes are containers.
     pub fn is_on_docker(&self) -> bool {
-        self.provider_region == "local"
+        self.provider_type == "docker"
     }
 
     /// Whether Git gives the cluster a locked copy of the database, which serves no requests.

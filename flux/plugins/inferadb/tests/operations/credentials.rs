@@ -32,7 +32,7 @@ fn chooses_the_file_and_renews_only_for_admins() {
 #[test]
 fn passes_on_why_the_provider_fails() {
     let workspace = Workspace::new();
-    workspace.add_cluster("dev-local", &[("PROVIDER_REGION", "local")]);
+    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")]);
     workspace.run("kubeconfig dev-local").exits(2).says("Cluster `dev/docker/local/local/dev-local` does not exist");
     workspace.add_cluster("dev-local", &[("ENVIRONMENT", "--output=/etc/passwd")]);
     workspace.run("kubeconfig dev-local").exits(2).says("has no valid `ENVIRONMENT`");

@@ -6,7 +6,7 @@ use crate::workspace::Workspace;
 fn refuses_the_master_key_and_values_that_do_not_fit() {
     let workspace = Workspace::new();
     workspace.add_cluster("prod-nyc1", &[]);
-    workspace.add_cluster("dev-local", &[("PROVIDER_REGION", "local")]);
+    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local")]);
     let master_key = "control's master key cannot be rotated. It encrypts";
     for (arguments, values, message) in [
         ("master_key", "", master_key),

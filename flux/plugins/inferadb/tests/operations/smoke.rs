@@ -85,7 +85,7 @@ fn sends_nothing_to_a_server_that_it_cannot_trust() {
 #[test]
 fn reaches_dev_on_this_machine() {
     let (workspace, services) = start("api.localhost", "local");
-    workspace.add_cluster("dev-local", &[("PROVIDER_REGION", "local"), ("DNS_ZONE", "localhost")]);
+    workspace.add_cluster("dev-local", &[("PROVIDER_TYPE", "docker"), ("PROVIDER_REGION", "local"), ("DNS_ZONE", "localhost")]);
     workspace.run(&format!("smoke dev-local --ca-file ca.crt --url https://api.localhost:{}", services.port())).exits(0);
     smoke(&workspace, &services, "dev-local").exits(0).says("at https://api.localhost:8443");
 }

@@ -5,12 +5,29 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 use tempfile::TempDir;
-use test_support::{cached, charts, program, repository};
+use test_support::{cached, charts, clouds, program, repository};
 
 /// Returns the JSON output of `build` for this repository, with the charts of Go modules.
 pub(crate) fn build_this_repository(arguments: &[&str]) -> Value {
+    build_in(repository(), arguments)
+}
+
+/// Returns the built clusters of this repository, then those on other clouds, with names such as `prod-sfo1 on gcp`.
+pub(crate) fn build_on_every_cloud(arguments: &[&str]) -> Vec<Value> {
+    let list = |built: Value| built["clusters"].as_array().unwrap().clone();
+    let mut clusters = list(build_this_repository(arguments));
+    for mut cluster in list(build_in(clouds::copy().path(), &[arguments, &clouds::clusters()].concat())) {
+        let moved = clouds::MOVED.iter().find(|moved| cluster["name"] == moved.cluster).unwrap();
+        cluster["name"] = format!("{} on {}", moved.cluster, moved.cloud).into();
+        clusters.push(cluster);
+    }
+    assert_eq!(clusters.len(), std::fs::read_dir(repository().join("flux/clusters")).unwrap().count() + clouds::MOVED.len());
+    clusters
+}
+
+fn build_in(root: &Path, arguments: &[&str]) -> Value {
     let mut command = Command::new(env!("CARGO_BIN_EXE_flux-inferadb"));
-    command.args(["build", "--output", "json"]).args(arguments).current_dir(repository());
+    command.args(["build", "--output", "json"]).args(arguments).current_dir(root);
     if !arguments.contains(&"never") {
         command.arg("--chart-location").arg(charts().join("{{.Chart}}-{{.Version}}")).env("HELM", program("helm"));
     }

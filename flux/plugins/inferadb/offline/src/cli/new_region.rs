@@ -27,10 +27,13 @@ pub struct NewRegionArgs {
     /// Region of the cloud provider [default: derived from NAME]
     #[arg(long, value_name = "REGION")]
     pub(crate) provider_region: Option<String>,
-    /// Three availability zones [default on AWS: a, b and c of the region]
+    /// Three availability zones [default: a, b and c of the region]
     #[arg(long, value_name = "ZONE,ZONE,ZONE", value_delimiter = ',')]
     pub(crate) zones: Vec<String>,
-    /// Region of the cloud provider to copy backups to [default: a nearby region]
+    /// AWS region for the secrets and buckets of a region on another cloud [default: derived from NAME]
+    #[arg(long, value_name = "REGION")]
+    pub(crate) aws_region: Option<String>,
+    /// AWS region to copy backups to [default: a nearby region]
     #[arg(long, value_name = "REGION")]
     pub(crate) backup_replica_region: Option<String>,
     /// CIDR block of the network [default: an unused block]

@@ -1,4 +1,4 @@
-//! What an environment costs on AWS, from its sizes, the volumes in `flux/` and the list prices in `terraform/prices.yaml`.
+//! What an environment costs, from its sizes, the volumes in `flux/` and the list prices in `terraform/prices.yaml`.
 
 use serde_json::{Value as Json, json};
 
@@ -11,7 +11,7 @@ const SECONDS_PER_DAY: f64 = 86_400.0;
 /// The provider's default, in GiB.
 const DISK_SIZE: f64 = 50.0;
 
-/// Something that AWS bills.
+/// Something that a cloud bills.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CostItem {
     /// What it is, in Markdown.
@@ -34,15 +34,39 @@ impl CostItem {
 /// The costs of an environment.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Estimate {
-    /// The same items in every environment, also those with a quantity of 0.
+    /// The same items in every environment with the same clouds, also those with a quantity of 0.
     pub items: Vec<CostItem>,
     /// Machine types without a price. The items do not include them.
     pub unpriced: Vec<String>,
-    /// The number of NAT gateways in each region.
+    /// The number of NAT gateways in each region on AWS.
     pub nat_gateways: f64,
 }
 
 impl Estimate {
+    fn add(&mut self, name: String, price: f64, is_hourly: bool, quantity: f64) {
+        match self.items.iter_mut().find(|item| item.name == name) {
+            Some(item) => item.quantity += quantity,
+            // The sum of no numbers is -0.
+            None => self.items.push(CostItem { name, price, is_hourly, quantity: quantity.abs() }),
+        }
+    }
+
+    fn add_pools(&mut self, prices: &Prices, pools: &[Pool]) {
+        for (name, facts) in prices.0["instance_types"].as_object().into_iter().flatten() {
+            let has_type = |pool: &&Pool| prices.instance_type(&pool.machine_type).is_some_and(|(actual, _)| actual == name);
+            let is_hourly = facts["month"].is_null();
+            let (price, pools) = (number(&facts[if is_hourly { "hour" } else { "month" }]), || pools.iter().filter(has_type));
+            self.add(format!("`{name}`"), price, is_hourly, pools().map(|pool| pool.on_demand[0]).sum());
+            let spot_price = price * number(&prices.0["spot_share"]);
+            self.add(format!("`{name}`, Spot"), spot_price, is_hourly, pools().map(|pool| pool.spot[0]).sum());
+        }
+        for name in pools.iter().map(|pool| &pool.machine_type) {
+            if prices.instance_type(name).is_none() && !self.unpriced.contains(name) {
+                self.unpriced.push(name.clone());
+            }
+        }
+    }
+
     /// Returns the cost of a month in whole US dollars.
     pub fn total(&self) -> f64 {
         self.items.iter().map(CostItem::monthly).sum()
@@ -71,23 +95,42 @@ pub struct Pool {
 }
 
 impl Pool {
-    fn new(pool: &Json) -> Self {
-        let sizes = ["min", "max"].map(|limit| pool["autoscaling"][limit].as_f64().unwrap_or_else(|| number(&pool["count"])));
-        let base = if pool["spot"].is_null() { f64::INFINITY } else { number(&pool["spot"]["on_demand_base"]) };
+    /// Adapts the pool to a cloud as `clouds.tf` of the environment does.
+    fn new(pool: &Json, cloud: &str, machine_type: &Json) -> Self {
+        let limits = if cloud == "digitalocean" { ["min", "min"] } else { ["min", "max"] };
+        let sizes = limits.map(|limit| pool["autoscaling"][limit].as_f64().unwrap_or_else(|| number(&pool["count"])));
+        let base = match (cloud, pool["spot"].is_object()) {
+            ("aws", true) => number(&pool["spot"]["on_demand_base"]),
+            ("gcp", true) => 0.0,
+            _ => f64::INFINITY,
+        };
         Self {
-            machine_type: pool["machine_type"].as_str().unwrap_or_default().to_owned(),
+            machine_type: machine_type.as_str().or(pool["machine_type"].as_str()).unwrap_or_default().to_owned(),
             on_demand: sizes.map(|size| size.min(base)),
             spot: sizes.map(|size| (size - base).max(0.0)),
             disk_size: pool["disk_size"].as_f64().unwrap_or(DISK_SIZE),
         }
     }
+
+    fn size(&self) -> f64 {
+        self.on_demand[0] + self.spot[0]
+    }
 }
+
+/// The name of an item, the unit and the name of its price, and its quantity.
+type Row = (&'static str, &'static str, &'static str, f64);
 
 /// The content of `terraform/prices.yaml`.
 #[derive(Debug)]
 pub struct Prices(Json);
 
 impl Prices {
+    /// Returns the prices of a cloud. Those of AWS are at the top of the file.
+    #[must_use]
+    pub fn of(&self, cloud: &str) -> Self {
+        Self(if cloud == "aws" { &self.0 } else { &self.0[cloud] }.clone())
+    }
+
     /// Returns a price in US dollars, such as that of a `hosted_zone` for a `month`.
     pub fn get(&self, unit: &str, name: &str) -> Result<f64, EnvironmentError> {
         Ok(self.0[unit][name].as_f64().ok_or_else(|| Error::Usage(format!("{PRICES}: `{unit}.{name}` is missing. Add it.")))?)
@@ -110,16 +153,18 @@ impl Environment {
         Ok(Prices(self.yaml(PRICES)?.to_json()))
     }
 
-    /// Returns the nodes and subnet routers of each region.
-    pub fn pools(&self, values: &Values) -> Vec<Pool> {
-        let routers = json!({ "machine_type": "t4g.micro", "count": 2, "disk_size": 10 });
+    /// Returns the nodes and subnet routers of a region on a cloud.
+    pub fn pools(&self, values: &Values, cloud: &str) -> Vec<Pool> {
+        let routers =
+            json!({ "machine_type": if cloud == "gcp" { "e2-micro" } else { "t4g.micro" }, "count": 2, "disk_size": 10 });
         let mut workers = self.variable("worker_pools").clone();
         if let Some(count) = workers.pointer_mut("/database/count") {
             *count = json!(self.size(values).database_nodes);
         }
-        let workers = workers.as_object().into_iter().flat_map(|pools| pools.values());
-        let routers = values.has_tailscale(self).then_some(&routers);
-        [self.variable("control_plane")].into_iter().chain(workers).chain(routers).map(Pool::new).collect()
+        let workers = workers.as_object().into_iter().flatten().map(|(name, pool)| (name.as_str(), pool));
+        let nodes = [("control_plane", self.variable("control_plane"))].into_iter().chain(workers);
+        let routers = (values.has_tailscale(self) && cloud != "digitalocean").then(|| Pool::new(&routers, cloud, &Json::Null));
+        nodes.map(|(name, pool)| Pool::new(pool, cloud, &self.variable("machine_types")[cloud][name])).chain(routers).collect()
     }
 
     /// Returns the GiB of the volumes that Flux creates in a region.
@@ -161,59 +206,92 @@ impl Environment {
         }
     }
 
-    /// Estimates the monthly costs on AWS.
+    /// Estimates the monthly costs.
     pub fn estimate(&self, values: &Values) -> Result<Estimate, EnvironmentError> {
-        let (prices, pools) = (self.prices()?, self.pools(values));
-        let regions: f64 = self.regions().iter().map(|_| 1.0).sum();
-        let mut items = Vec::new();
-        let mut add = |name: &str, price: f64, is_hourly: bool, per_region: f64| {
-            // The sum of no numbers is -0.
-            items.push(CostItem { name: name.to_owned(), price, is_hourly, quantity: (per_region * regions).abs() });
-        };
-        for (name, facts) in prices.0["instance_types"].as_object().into_iter().flatten() {
-            let has_type = |pool: &&Pool| prices.instance_type(&pool.machine_type).is_some_and(|(actual, _)| actual == name);
-            let (price, pools) = (number(&facts["hour"]), || pools.iter().filter(has_type));
-            add(&format!("`{name}`"), price, true, pools().map(|pool| pool.on_demand[0]).sum());
-            add(
-                &format!("`{name}`, Spot"),
-                price * number(&prices.0["spot_share"]),
-                true,
-                pools().map(|pool| pool.spot[0]).sum(),
-            );
-        }
+        let placements = self.regions().keys().map(|region| self.placement(region)).collect::<Result<Vec<_>, _>>()?;
+        self.estimate_on(values, &placements.iter().map(|placement| placement.provider_type.as_str()).collect::<Vec<_>>())
+    }
 
-        let size = |pool: &Pool| pool.on_demand[0] + pool.spot[0];
-        // A private region has three zones. A public one has one zone, and an address for each node.
-        let (nat_gateways, addresses) = if self.declares("single_nat_gateway") {
-            let gateways = if self.variable("single_nat_gateway") == true { 1.0 } else { 3.0 };
-            let has_public_endpoint = values.get("admin_cidrs").is_array() || self.variable("public_endpoint") == true;
-            (gateways, gateways + 3.0 * if has_public_endpoint { 2.0 } else { 1.0 })
-        } else {
-            (0.0, 2.0 + pools.iter().map(size).sum::<f64>())
-        };
+    /// Estimates the monthly costs with a region on each of `clouds`.
+    pub fn estimate_on(&self, values: &Values, clouds: &[&str]) -> Result<Estimate, EnvironmentError> {
+        let prices = self.prices()?;
+        let mut estimate = Estimate { items: Vec::new(), unpriced: Vec::new(), nat_gateways: self.nat_gateways() };
         let usage = |name: &str| number(&prices.0["usage"][&self.name][name]);
+        for cloud in clouds {
+            let prices = prices.of(cloud);
+            estimate.add_pools(&prices, &self.pools(values, cloud));
+            for (name, unit, price, quantity) in self.rows_of_region(values, cloud, &usage)? {
+                let name = if *cloud == "aws" { name.to_owned() } else { format!("{name}, `{cloud}`") };
+                estimate.add(name, prices.get(unit, price)?, unit == "hour", quantity);
+            }
+        }
+        let regions: f64 = clouds.iter().map(|_| 1.0).sum();
         let backups = self.backups(&prices, usage("data"));
         let zones = f64::from(u8::from(self.declares("dns_zone")));
-        for (name, unit, price, per_region) in [
-            ("GiB of disk, `gp3`", "month", "disk_gib", pools.iter().map(|pool| size(pool) * pool.disk_size).sum()),
-            ("GiB of volumes, `gp3`", "month", "disk_gib", self.volumes(values)?),
-            ("load balancer", "hour", "load_balancer", 2.0),
-            ("NAT gateway", "hour", "nat_gateway", nat_gateways),
-            ("public IPv4 address", "hour", "public_address", addresses),
-            ("GB of backups, all copies", "month", "bucket_gb", backups.stored / regions.max(1.0)),
-            ("GB of logs, traces and metrics", "month", "bucket_gb", usage("observability")),
-            ("GB through NAT gateways", "gb", "nat_gateway", usage("nat_gateway")),
-            ("GB between zones", "gb", "between_zones", usage("between_zones")),
-            ("GB between regions", "gb", "between_regions", backups.transferred / regions.max(1.0)),
-            ("GB to the internet", "gb", "internet", usage("internet")),
-            ("health check", "month", "health_check", zones),
-            ("hosted zone", "month", "hosted_zone", zones / regions.max(1.0)),
-            ("KMS key", "month", "kms_key", 1.0 / regions.max(1.0)),
-            ("secret", "month", "secret", usage("secrets")),
+        for (name, unit, price, quantity) in [
+            ("GB of backups, all copies", "month", "bucket_gb", backups.stored),
+            ("GB of logs, traces and metrics", "month", "bucket_gb", usage("observability") * regions),
+            ("GB between regions", "gb", "between_regions", backups.transferred),
+            ("health check", "month", "health_check", zones * regions),
+            ("hosted zone", "month", "hosted_zone", zones),
+            ("KMS key", "month", "kms_key", 1.0),
+            ("secret", "month", "secret", usage("secrets") * regions),
         ] {
-            add(name, prices.get(unit, price)?, unit == "hour", per_region);
+            estimate.add(name.to_owned(), prices.get(unit, price)?, false, quantity);
         }
-        let unpriced = pools.into_iter().map(|pool| pool.machine_type).filter(|name| prices.instance_type(name).is_none());
-        Ok(Estimate { items, unpriced: unpriced.collect(), nat_gateways })
+        for _ in clouds.iter().filter(|cloud| **cloud != "aws") {
+            estimate.add("GB from S3 to other clouds".to_owned(), prices.get("gb", "internet")?, false, usage("from_s3"));
+        }
+        Ok(estimate)
+    }
+
+    fn nat_gateways(&self) -> f64 {
+        match (self.declares("single_nat_gateway"), self.variable("single_nat_gateway") == true) {
+            (false, _) => 0.0,
+            (true, true) => 1.0,
+            (true, false) => 3.0,
+        }
+    }
+
+    /// Returns what the cloud of a region bills besides its instances.
+    fn rows_of_region(&self, values: &Values, cloud: &str, usage: &dyn Fn(&str) -> f64) -> Result<Vec<Row>> {
+        let (pools, volumes, gateways) = (self.pools(values, cloud), self.volumes(values)?, self.nat_gateways());
+        let instances: f64 = pools.iter().map(Pool::size).sum();
+        let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
+        let has_public_endpoint = values.get("admin_cidrs").is_array() || self.variable("public_endpoint") == true;
+        let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
+        Ok(match cloud {
+            "gcp" => vec![
+                ("GiB of disk and volumes", "month", "disk_gib", disks + volumes),
+                ("public load balancer", "hour", "load_balancer", public_balancers),
+                // At least three for each of the two forwarding rules.
+                ("proxy of the internal load balancer", "hour", "internal_proxy", if has_public_endpoint { 0.0 } else { 6.0 }),
+                ("instance behind Cloud NAT", "hour", "nat_instance", instances),
+                ("public IPv4 address", "hour", "public_address", 1.0),
+                ("GB through Cloud NAT", "gb", "nat_gateway", usage("nat_gateway") + usage("to_s3") + usage("from_s3")),
+                ("GB between zones", "gb", "between_zones", usage("between_zones")),
+                ("GB to the internet and S3", "gb", "internet", usage("internet") + usage("to_s3")),
+            ],
+            // The price of a Droplet includes its disk, its address and its traffic.
+            "digitalocean" => vec![
+                ("GiB of volumes", "month", "disk_gib", volumes),
+                ("load balancer", "month", "load_balancer", 2.0),
+                ("Spaces", "month", "spaces", 1.0),
+            ],
+            _ => {
+                // A private region has three zones. A public one has one zone, and an address for each node.
+                let addresses = if gateways > 0.0 { gateways + 3.0 * public_balancers } else { 2.0 + instances };
+                vec![
+                    ("GiB of disk, `gp3`", "month", "disk_gib", disks),
+                    ("GiB of volumes, `gp3`", "month", "disk_gib", volumes),
+                    ("load balancer", "hour", "load_balancer", 2.0),
+                    ("NAT gateway", "hour", "nat_gateway", gateways),
+                    ("public IPv4 address", "hour", "public_address", addresses),
+                    ("GB through NAT gateways", "gb", "nat_gateway", usage("nat_gateway")),
+                    ("GB between zones", "gb", "between_zones", usage("between_zones")),
+                    ("GB to the internet", "gb", "internet", usage("internet")),
+                ]
+            }
+        })
     }
 }

@@ -52,8 +52,13 @@ impl Environment {
                 files.push(self.file_with(format!("{folder}/backend.tf"), header.clone() + &backend));
             }
         }
+        // It stays after the last region has left, because the state may still have Google's resources.
+        if self.can_span_clouds() && self.uses_cloud("gcp") {
+            let content = self.tree.text("terraform/clouds/gcp.tf.tmpl")?;
+            files.push(self.file_with(format!("{}/gcp.tf", self.terraform_folder()), content));
+        }
         for (folder, settings) in self.clusters()? {
-            let changes = self.cluster_settings(values, &settings).into_iter();
+            let changes = self.cluster_settings(values, &settings)?.into_iter();
             files.push(
                 self.edit(format!("{folder}/cluster-settings.yaml"), changes.map(|(key, it)| (format!("/data/{key}"), it)))?,
             );
@@ -113,6 +118,9 @@ impl Environment {
             ("allowed_account_ids", json!([value("account")])),
             ("allowed_client_cidrs", value("allowed_client_cidrs")),
             ("image_repository", value("image_repository")),
+            ("gcp_project", value("gcp_project")),
+            ("gcp_billing_account", value("gcp_billing_account")),
+            ("digitalocean_team", value("digitalocean_team")),
             ("dns_zone", value("domain")),
             ("size", value("size")),
             ("bucket_prefix", json!(bucket_prefix(values))),
@@ -147,7 +155,7 @@ impl Environment {
     }
 
     /// Returns the settings of a cluster that depend on the user's values, as Terraform's output `cluster_settings` has them.
-    fn cluster_settings(&self, values: &Values, current: &Json) -> Vec<(&'static str, String)> {
+    fn cluster_settings(&self, values: &Values, current: &Json) -> Result<Vec<(&'static str, String)>, EnvironmentError> {
         let text = |key| values.text(key).map(str::to_owned);
         let clients = values.get("allowed_client_cidrs");
         let mut settings = vec![
@@ -156,25 +164,24 @@ impl Environment {
             ("IMAGE_REPOSITORY", text("image_repository")),
             ("ALLOWED_CLIENT_CIDRS", clients.is_array().then(|| clients.to_string())),
         ];
-        if self.declares("size") {
-            let size = self.size(values);
-            settings.push(("FDB_NODES", size.database_nodes.map(|nodes| nodes.to_string())));
-            settings.push(("FDB_REDUNDANCY_MODE", size.redundancy_mode.map(str::to_owned)));
+        if let (Some(region), Some(cluster), true) =
+            (current["REGION"].as_str(), current["CLUSTER_NAME"].as_str(), self.can_span_clouds())
+        {
+            let (placement, nodes) = (self.placement(region)?, self.size(values).database_nodes);
+            settings.push(("FDB_NODES", nodes.map(|nodes| nodes.to_string())));
+            settings.push(("FDB_NODES_AVAILABLE", nodes.map(|nodes| (nodes - 1.0).to_string())));
+            settings
+                .extend(self.cloud_settings(values, region, cluster, &placement)?.into_iter().map(|(key, it)| (key, Some(it))));
+            if let Some(prefix) = bucket_prefix(values).filter(|_| self.variable("backup").is_object()) {
+                let (folder, aws_region) = (format!("{}-{region}", self.name), placement.aws_region);
+                let bucket = format!("{prefix}-{folder}-fdb-backup");
+                let url = format!(
+                    "blobstore://@s3.{aws_region}.amazonaws.com/{folder}?bucket={bucket}&region={aws_region}&secure_connection=1"
+                );
+                settings.extend([("FDB_BACKUP_BUCKET", Some(bucket)), ("FDB_BACKUP_URL", Some(url))]);
+            }
         }
-        if let (Some(prefix), Some(region), Some(cloud_region), true) = (
-            bucket_prefix(values),
-            current["REGION"].as_str(),
-            current["PROVIDER_REGION"].as_str(),
-            self.variable("backup").is_object(),
-        ) {
-            let folder = format!("{}-{region}", self.name);
-            let bucket = format!("{prefix}-{folder}-fdb-backup");
-            let url = format!(
-                "blobstore://@s3.{cloud_region}.amazonaws.com/{folder}?bucket={bucket}&region={cloud_region}&secure_connection=1"
-            );
-            settings.extend([("FDB_BACKUP_BUCKET", Some(bucket)), ("FDB_BACKUP_URL", Some(url))]);
-        }
-        settings.into_iter().filter_map(|(key, value)| Some((key, value?))).collect()
+        Ok(settings.into_iter().filter_map(|(key, value)| Some((key, value?))).collect())
     }
 }
 

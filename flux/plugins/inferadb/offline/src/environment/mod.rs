@@ -3,9 +3,11 @@
 //!
 //! `values` lists what the file can contain. `generated` derives all other files from it, and `cost` the monthly bill.
 
+mod clouds;
 mod cost;
 mod generated;
 mod images;
+mod placement;
 mod roles;
 mod size;
 mod values;
@@ -23,6 +25,7 @@ use crate::yaml::{self, Node};
 pub use cost::{Backups, CostItem, Estimate, Pool, Prices};
 pub use generated::GeneratedFile;
 pub use images::{Image, SERVICES};
+pub use placement::Placement;
 pub use size::Size;
 pub use values::{Format, SETTINGS, Setting, Values};
 

@@ -25,6 +25,8 @@ pub struct Setting {
     pub is_required: bool,
     /// Environments use the setting if they declare this Terraform variable.
     variable: &'static str,
+    /// A region on this cloud needs a value.
+    required_on: Option<&'static str>,
 }
 
 /// The type of a value.
@@ -51,7 +53,7 @@ const fn required(
     example: &'static str,
     description: &'static str,
 ) -> Setting {
-    Setting { key, description, format, example, is_required: true, variable }
+    Setting { key, description, format, example, is_required: true, variable, required_on: None }
 }
 
 const fn optional(
@@ -61,7 +63,7 @@ const fn optional(
     example: &'static str,
     description: &'static str,
 ) -> Setting {
-    Setting { key, description, format, example, is_required: false, variable }
+    Setting { key, description, format, example, is_required: false, variable, required_on: None }
 }
 
 /// All keys, in the order of the file.
@@ -92,6 +94,29 @@ pub static SETTINGS: &[Setting] = &[
     ),
     required("domain", "dns_zone", Format::Text(DOMAIN), "staging.example.com", "Domain that you delegate to this environment"),
     optional(
+        "gcp_project",
+        "gcp_project",
+        Format::Text("[a-z][a-z0-9-]{4,28}[a-z0-9]"),
+        "example-staging",
+        "ID of the project for regions on Google Cloud",
+    )
+    .required_on("gcp"),
+    optional(
+        "gcp_billing_account",
+        "gcp_billing_account",
+        Format::Text("[0-9A-F]{6}(-[0-9A-F]{6}){2}"),
+        "01A2B3-C4D5E6-F70819",
+        "Billing account of that project, for its budget",
+    ),
+    optional(
+        "digitalocean_team",
+        "digitalocean_team",
+        Format::Text("[0-9a-f-]{32,40}"),
+        "5df3e300-4a17-4e24-8b7c-20ca6c9fc25b",
+        "UUID of the team for regions on DigitalOcean",
+    )
+    .required_on("digitalocean"),
+    optional(
         "size",
         "size",
         Format::Text("[a-z][a-z0-9_-]*"),
@@ -104,7 +129,8 @@ pub static SETTINGS: &[Setting] = &[
         Format::Cidrs,
         "[203.0.113.7/32]",
         "CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet",
-    ),
+    )
+    .required_on("digitalocean"),
     optional("tailscale", "tailscale", Format::Flag, "false", "Whether each region has subnet routers. Defaults to `true`"),
     optional(
         "bucket_prefix",
@@ -151,6 +177,10 @@ pub static SETTINGS: &[Setting] = &[
 ];
 
 impl Setting {
+    const fn required_on(self, cloud: &'static str) -> Self {
+        Self { required_on: Some(cloud), ..self }
+    }
+
     /// Returns whether the setting has an effect in an environment.
     pub fn applies_to(&self, environment: &Environment) -> bool {
         environment.declares(self.variable)
@@ -187,7 +217,7 @@ fn matches(pattern: &str, text: &str) -> bool {
 pub struct Values(Map<String, Json>);
 
 impl Values {
-    pub(super) fn read(environment: &Environment) -> Result<Option<Self>> {
+    pub(crate) fn read(environment: &Environment) -> Result<Option<Self>> {
         let file = environment.file();
         if !environment.tree.has_file(&file) {
             return Ok(None);
@@ -235,7 +265,10 @@ impl Values {
 
     /// Returns the required settings that have no value.
     pub fn missing(&self, environment: &Environment) -> Vec<&'static Setting> {
-        let is_missing = |setting: &&Setting| setting.is_required && !self.0.contains_key(setting.key);
+        let is_missing = |setting: &&Setting| {
+            !self.0.contains_key(setting.key)
+                && (setting.is_required || setting.required_on.is_some_and(|cloud| environment.uses_cloud(cloud)))
+        };
         SETTINGS.iter().filter(|setting| setting.applies_to(environment)).filter(is_missing).collect()
     }
 

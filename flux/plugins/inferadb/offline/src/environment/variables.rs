@@ -11,7 +11,7 @@ use serde_json::{Map, Value as Json};
 use crate::error::{Error, Result};
 use crate::tree::Tree;
 
-fn parse(tree: &Tree, path: &str) -> Result<Body> {
+pub(super) fn parse(tree: &Tree, path: &str) -> Result<Body> {
     hcl_edit::parser::parse_body(&tree.text(path)?)
         .map_err(|error| Error::Usage(format!("{path}:{}: invalid HCL: {}", error.location().line(), error.message())))
 }

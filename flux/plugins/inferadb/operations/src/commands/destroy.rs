@@ -81,7 +81,7 @@ pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
 
     if !resources.is_empty() || (deployment.is_on_docker() && dev_registry::has_leftovers(&deployment).await?) {
         let names: Vec<&str> = clusters.iter().map(|cluster| cluster.name.as_str()).collect();
-        let place = if deployment.is_on_docker() { "on Docker".to_owned() } else { format!("in the AWS account {}", account.id) };
+        let place = deployment.place(&clusters);
         print_message(&format!(
             "This deletes {} {place}: {}, with the database, its volumes and its backups.",
             names.join(" and "),

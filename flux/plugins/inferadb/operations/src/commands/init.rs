@@ -44,6 +44,15 @@ pub struct InitArgs {
     /// ID of the AWS account [default: that of your credentials]
     #[arg(long, value_name = "ID")]
     account: Option<String>,
+    /// ID of the project for regions on Google Cloud
+    #[arg(long, value_name = "ID")]
+    gcp_project: Option<String>,
+    /// Billing account of that project, for its budget
+    #[arg(long, value_name = "ID")]
+    gcp_billing_account: Option<String>,
+    /// UUID of the team for regions on DigitalOcean [default: that of your token]
+    #[arg(long, value_name = "UUID")]
+    digitalocean_team: Option<String>,
     /// HTTPS URL from which Flux reads this repository [default: that of the remote `origin`]
     #[arg(long, value_name = "URL")]
     git_url: Option<String>,
@@ -137,6 +146,9 @@ impl InitArgs {
         let list = |items: &Vec<String>| if items.is_empty() { Json::Null } else { cidr_blocks(&items.join(",")) };
         let values = [
             ("account", json!(self.account)),
+            ("gcp_project", json!(self.gcp_project)),
+            ("gcp_billing_account", json!(self.gcp_billing_account)),
+            ("digitalocean_team", json!(self.digitalocean_team)),
             ("git_url", json!(self.git_url)),
             ("image_repository", json!(self.image_repository)),
             ("allowed_client_cidrs", list(&self.allowed_client_cidrs)),
@@ -156,6 +168,7 @@ async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: 
     let option = format!("--{}", key.replace('_', "-"));
     let default = match key {
         "account" => account_of_credentials(root, environment.name()).await,
+        "digitalocean_team" => Account::team_of_token().await.ok(),
         "git_url" => origin_url(root).await,
         "allowed_client_cidrs" if has_terminal => {
             blocking(|| Ok(remote::public_address())).await?.map(|address| format!("{address}/32"))
@@ -217,17 +230,18 @@ fn parse_tag(text: &str) -> Result<Vec<(&'static str, String)>> {
     Ok(tags)
 }
 
-/// Writes the lock files that do not exist yet, and returns their paths.
+/// Writes the lock files that do not exist yet or lack a provider, and returns their paths.
 async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
     let deployment = Deployment::open(root, name).await?;
     let (environment, mut written) = (&deployment.environment, Vec::new());
     for folder in environment.account_folder().into_iter().chain([environment.terraform_folder()]) {
         let lock = format!("{folder}/.terraform.lock.hcl");
-        let exists = async || tokio::fs::try_exists(deployment.fleet.root.join(&lock)).await.unwrap_or_default();
-        if !exists().await {
+        let read = async || tokio::fs::read_to_string(deployment.fleet.root.join(&lock)).await.ok();
+        let (before, needs_google) = (read().await, folder == environment.terraform_folder() && environment.uses_cloud("gcp"));
+        if before.as_ref().is_none_or(|text| needs_google && !text.contains("/hashicorp/google\"")) {
             let _step = Step::start(format!("Locking the providers of {folder}"));
             deployment.terraform(deployment.fleet.root.join(&folder), "init").init(&deployment.provider, false).await?;
-            written.extend(exists().await.then_some(lock.clone()));
+            written.extend((read().await != before).then_some(lock.clone()));
         }
     }
     Ok(written)

@@ -120,7 +120,7 @@ pub(crate) async fn talosconfig(args: &TalosconfigArgs) -> Result<Status> {
 async fn run(args: &CommonArgs, command: &str, options: &[String], file: &Path) -> Result<Status> {
     let fleet = Fleet::open(&args.repository)?;
     let cluster = fleet.cluster(&args.cluster)?;
-    let program = Provider::locate()?.command(command).args(options).arg(format!("--ttl={}s", args.ttl.as_secs()));
+    let program = Provider::locate()?.command_for(cluster, command).args(options).arg(format!("--ttl={}s", args.ttl.as_secs()));
     let step = Step::start(format!("Getting a {command} for {}", cluster.name));
     let merged = write(program, cluster, file).await?;
     drop(step);

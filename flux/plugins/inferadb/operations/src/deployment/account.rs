@@ -47,7 +47,12 @@ pub(crate) struct Resource {
 impl Account {
     /// Returns the ID of the account that the user's credentials belong to.
     pub(crate) async fn id_of_credentials(provider: &Provider, cluster: &Cluster) -> Result<String> {
-        Ok(Self::read(command(provider, cluster)).await?.id)
+        Ok(Self::read(at_home(provider, cluster)).await?.id)
+    }
+
+    /// Returns the DigitalOcean team that the user's token belongs to. It is the same in all regions.
+    pub(crate) async fn team_of_token() -> Result<String> {
+        Ok(Self::read(Provider::locate()?.command("account").arg("digitalocean/nyc1")).await?.id)
     }
 
     /// Fails unless the credentials work and belong to the `expected` account. Names of clusters and secrets are the same in all.
@@ -72,33 +77,71 @@ impl Account {
     }
 }
 
-fn command(provider: &Provider, cluster: &Cluster) -> Program {
-    let cloud = if cluster.is_on_docker() { "docker" } else { "aws" };
-    provider.command("account").arg(format!("{cloud}/{}", cluster.provider_region))
+/// Asks the cloud of a cluster's nodes.
+fn in_cloud(provider: &Provider, cluster: &Cluster) -> Program {
+    provider.command_for(cluster, "account").arg(format!("{}/{}", cluster.provider_type, cluster.provider_region))
+}
+
+/// Asks the account with the environment's state, DNS zone and buckets.
+fn at_home(provider: &Provider, cluster: &Cluster) -> Program {
+    match &cluster.aws_region {
+        Some(region) => provider.command("account").arg(format!("aws/{region}")),
+        None => in_cloud(provider, cluster),
+    }
 }
 
 impl Deployment {
-    /// Fails unless the credentials work and belong to the environment's account.
+    /// Fails unless the credentials work and belong to the environment's accounts. Terraform needs those of all its regions.
     pub(crate) async fn check_credentials(&self, cluster: &Cluster) -> Result<()> {
-        Account::check_credentials(&self.provider, cluster, self.values.text("account")).await
+        Account::check_credentials(&self.provider, cluster, self.values.text("account")).await?;
+        // Google's project is the one that we select.
+        let on_digitalocean = self.clusters()?.into_iter().chain([cluster]).find(|it| it.provider_type == "digitalocean");
+        let Some((cluster, expected)) = on_digitalocean.zip(self.values.text("digitalocean_team")) else { return Ok(()) };
+        let actual = Account::read(in_cloud(&self.provider, cluster)).await?.id;
+        if actual == expected {
+            return Ok(());
+        }
+        Err(Error::new(format!("your token is for the DigitalOcean team {actual}, but {} is in {expected}", self.name()))
+            .next(format!("Set another `DIGITALOCEAN_TOKEN`, or correct `digitalocean_team` in `{}`.", self.environment.file())))
     }
 
-    /// Reads the account in the cloud region of a cluster.
+    /// Describes where clusters are, such as `in the AWS account 123456789012`.
+    pub(crate) fn place(&self, clusters: &[&Cluster]) -> String {
+        let Some(account) = self.values.text("account") else { return "on Docker".to_owned() };
+        let mut accounts = vec![format!("in the AWS account {account}")];
+        for (cloud, noun, key) in
+            [("gcp", "Google Cloud project", "gcp_project"), ("digitalocean", "DigitalOcean team", "digitalocean_team")]
+        {
+            let id = self.values.text(key).filter(|_| clusters.iter().any(|cluster| cluster.provider_type == cloud));
+            accounts.extend(id.map(|id| format!("the {noun} {id}")));
+        }
+        accounts.join(" and ")
+    }
+
+    /// Reads the account in the AWS region of a cluster, with the quotas and the resources of the cluster's own cloud.
     pub(crate) async fn account(&self, cluster: &Cluster) -> Result<Account> {
-        let mut command = command(&self.provider, cluster).args(["--environment", self.name()]);
+        let environment = ["--environment", self.name()];
+        let mut home = at_home(&self.provider, cluster).args(environment);
         if let Some(bucket) = self.environment.state_bucket(&self.values) {
-            command = command.args(["--bucket", &bucket]);
+            home = home.args(["--bucket", &bucket]);
         }
         if let Some(domain) = self.values.text("domain") {
-            command = command.args(["--zone", domain]);
+            home = home.args(["--zone", domain]);
         }
-        for pool in self.environment.pools(&self.values) {
+        let mut nodes = Vec::new();
+        for pool in self.environment.pools(&self.values, &cluster.provider_type) {
             for (option, [count, _]) in [("--nodes", pool.on_demand), ("--spot-nodes", pool.spot)] {
                 if count > 0.0 {
-                    command = command.args([option, &format!("{}={count}", pool.machine_type)]);
+                    nodes.extend([option.to_owned(), format!("{}={count}", pool.machine_type)]);
                 }
             }
         }
-        Account::read(command).await
+        if cluster.provider_type == "aws" || cluster.is_on_docker() {
+            return Account::read(home.args(nodes)).await;
+        }
+        let mut account = Account::read(home).await?;
+        let own = Account::read(in_cloud(&self.provider, cluster).args(environment).args(nodes)).await?;
+        account.resources.extend(own.resources);
+        Ok(Account { quotas: own.quotas, ..account })
     }
 }

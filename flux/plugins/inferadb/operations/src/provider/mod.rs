@@ -33,14 +33,22 @@ impl Provider {
         Program::new(&self.path).arg(name)
     }
 
+    /// Prepares a command that calls the cloud of a cluster. Google's credentials do not select a project.
+    pub fn command_for(&self, cluster: &Cluster, name: &str) -> Program {
+        match &cluster.gcp_project {
+            Some(project) => self.command(name).env("GOOGLE_PROJECT", project),
+            None => self.command(name),
+        }
+    }
+
     /// Returns an admin's kubeconfig. It lasts longer than the longest wait of a command, and is not stored.
     pub async fn kubeconfig(&self, cluster: &Cluster) -> Result<Secret> {
-        self.command("kubeconfig").args([&cluster.id(), "--ttl", "3h"]).output().await
+        self.command_for(cluster, "kubeconfig").args([&cluster.id(), "--ttl", "3h"]).output().await
     }
 
     /// Asks the cloud and Talos about a cluster.
     pub async fn health(&self, cluster: &Cluster) -> Result<Health> {
-        let conditions = self.command("health").arg(cluster.id()).output().await?;
+        let conditions = self.command_for(cluster, "health").arg(cluster.id()).output().await?;
         serde_json::from_str(conditions.expose())
             .map_err(|error| Error::new(format!("the provider printed invalid JSON: {error}")))
     }

@@ -1,4 +1,4 @@
-//! The secrets of an environment in the cloud's store, from which external-secrets copies them into the clusters.
+//! The secrets of an environment in AWS Secrets Manager, from which external-secrets copies them into the clusters.
 
 pub mod catalog;
 
@@ -25,7 +25,7 @@ pub struct StoredKey {
     pub changed: Option<OffsetDateTime>,
 }
 
-/// The store of an environment. It is written in the cloud region of its first cluster, and the cloud copies it to the others.
+/// The store of an environment. It is written in the AWS region of its first cluster, and AWS copies it to the others.
 pub struct SecretStore {
     provider: Provider,
     prefix: String,
@@ -44,8 +44,8 @@ impl SecretStore {
         let first = inferadb_offline::environment::Environment::open(&fleet.root, environment).ok();
         let first = first.and_then(|environment| environment.regions().keys().next().cloned());
         let home = clusters.iter().find(|cluster| Some(&cluster.region) == first.as_ref()).or(clusters.first());
-        let region = home.map(|cluster| cluster.provider_region.clone()).unwrap_or_default();
-        let mut replica_regions: Vec<String> = clusters.iter().map(|cluster| cluster.provider_region.clone()).collect();
+        let region = home.and_then(|cluster| cluster.aws_region.clone()).unwrap_or_default();
+        let mut replica_regions: Vec<String> = clusters.iter().filter_map(|cluster| cluster.aws_region.clone()).collect();
         replica_regions.retain(|other| *other != region);
         replica_regions.sort();
         replica_regions.dedup();

@@ -79,7 +79,10 @@ impl Progress {
 }
 
 fn resource_type(address: &str) -> &str {
-    address.split('.').rfind(|part| part.starts_with("aws_") || part.starts_with("inferadb_")).unwrap_or(address)
+    address
+        .split('.')
+        .rfind(|part| ["aws_", "google_", "inferadb_"].iter().any(|prefix| part.starts_with(prefix)))
+        .unwrap_or(address)
 }
 
 /// Returns the message of a line that the provider logs as progress.

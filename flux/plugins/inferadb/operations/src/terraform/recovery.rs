@@ -17,7 +17,8 @@ const LOCK_WINDOW: i64 = 120;
 /// An import can reveal the ID of a resource that depends on it: region, cluster, roles.
 const IMPORT_ROUNDS: usize = 4;
 /// Creating these again only sets the same values again.
-const REPEATABLE: [&str; 5] = ["aws_s3_bucket_", "aws_iam_role_policy", "aws_sqs_", "aws_cloudwatch_event_", "aws_ce_"];
+const REPEATABLE: [&str; 6] =
+    ["aws_s3_bucket_", "aws_s3_object", "aws_iam_role_policy", "aws_sqs_", "aws_cloudwatch_event_", "aws_ce_"];
 /// These have `prevent_destroy`, so Terraform cannot plan while they are tainted.
 const PROTECTED: [&str; 2] = ["module.state_backend", "module.zone"];
 
@@ -143,6 +144,11 @@ fn import_id(change: &Change, logged: Option<&str>, plan: &Plan, adoption: Adopt
         "aws_iam_role" | "aws_iam_instance_profile" | "aws_kms_alias" => name?.to_owned(),
         "aws_s3_bucket" => change.planned("bucket")?.to_owned(),
         "aws_iam_policy" => format!("arn:aws:iam::{account}:policy{}{}", change.planned("path")?, name?),
+        "aws_iam_openid_connect_provider" => {
+            format!("arn:aws:iam::{account}:oidc-provider/{}", change.planned("url")?.trim_start_matches("https://"))
+        }
+        "google_service_account" => format!("{}/{}", change.planned("project")?, change.planned("email")?),
+        "google_compute_instance" => format!("{}/{}/{}", change.planned("project")?, change.planned("zone")?, name?),
         "aws_budgets_budget" => format!("{account}:{}", name?),
         "aws_route53_record" => format!("{}_{}_{}", change.planned("zone_id")?, name?, change.planned("type")?),
         _ => return None,
@@ -166,12 +172,14 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
         return Err(Error::new(text.clone()));
     }
     let is_anonymous = |change: &&Change| {
-        ["aws_kms_key", "aws_instance"].contains(&change.kind.as_str()) || change.planned("name_prefix").is_some()
+        ["aws_kms_key", "aws_instance", "google_billing_budget", "google_monitoring_notification_channel"]
+            .contains(&change.kind.as_str())
+            || change.planned("name_prefix").is_some()
     };
     for change in plan.changes.iter().filter(|change| change.action() == "create").filter(is_anonymous) {
         if started.contains_key(&change.address) {
             let text = format!(
-                "An earlier run ended while it created `{}`\nIf the AWS console shows one that no state contains, delete it.",
+                "An earlier run ended while it created `{}`\nIf the cloud's console shows one that no state contains, delete it.",
                 change.address
             );
             plan.warnings.push((Some(change.address.clone()), text));

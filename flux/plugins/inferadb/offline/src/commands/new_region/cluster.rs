@@ -5,6 +5,7 @@ use super::cidr_blocks::CidrBlocks;
 use super::cluster_settings::{ClusterSettings, parse_data, text_values};
 use super::error::RegionError;
 use super::region::Region;
+use crate::environment::{Environment, Placement, Values};
 use crate::error::{Error, Result};
 use crate::sops;
 use crate::tree::Tree;
@@ -13,18 +14,32 @@ use crate::yaml::{self, Node};
 const MAX_BUCKET_NAME: usize = 63;
 
 /// Returns the settings of the new cluster. After an apply, Terraform's output `cluster_settings` has the same.
-pub(super) fn settings(template: &ClusterSettings, region: &Region, cidr_blocks: &CidrBlocks) -> Result<Vec<(String, String)>> {
+pub(super) fn settings(
+    tree: &Tree,
+    template: &ClusterSettings,
+    region: &Region,
+    cidr_blocks: &CidrBlocks,
+) -> Result<Vec<(String, String)>> {
     let bucket = backup_bucket(template, region)?;
     let mut settings = template.values.clone();
-    for (key, value) in [
-        ("CLUSTER_NAME", template.cluster_in(&region.name)?),
+    let (environment, cluster) =
+        (Environment::from_tree(tree, template.require("ENVIRONMENT")?)?, template.cluster_in(&region.name)?);
+    let placement = Placement {
+        provider_type: region.provider.to_owned(),
+        provider_region: region.provider_region.clone(),
+        aws_region: region.aws_region.clone(),
+    };
+    let mut changes =
+        environment.cloud_settings(&Values::read(&environment)?.unwrap_or_default(), &region.name, &cluster, &placement)?;
+    changes.extend([
+        ("CLUSTER_NAME", cluster),
         ("DATABASE_ROLE", "standby".to_owned()),
         ("REGION", region.name.clone()),
-        ("PROVIDER_REGION", region.provider_region.clone()),
         ("POD_CIDR", cidr_blocks.pods.to_string()),
         ("FDB_BACKUP_URL", backup_url(template, region, &bucket)?),
         ("FDB_BACKUP_BUCKET", bucket),
-    ] {
+    ]);
+    for (key, value) in changes {
         match settings.iter_mut().find(|(name, _)| name == key) {
             Some((_, old)) => *old = value,
             None => return Err(template.unexpected(format!("`{key}` is missing"))),
@@ -61,14 +76,14 @@ fn backup_url(template: &ClusterSettings, region: &Region, bucket: &str) -> Resu
     let url = |host: &str, name: &str, bucket: &str, region: &str| {
         format!("blobstore://@{host}/{environment}-{name}?bucket={bucket}&region={region}&secure_connection=1")
     };
-    let provider_region = template.require("PROVIDER_REGION")?;
+    let aws_region = template.require("AWS_REGION")?;
     let setting = |key: &str| template.get(key).unwrap_or_default();
-    let is_expected = |host: &&str| existing == url(host, setting("REGION"), setting("FDB_BACKUP_BUCKET"), provider_region);
+    let is_expected = |host: &&str| existing == url(host, setting("REGION"), setting("FDB_BACKUP_BUCKET"), aws_region);
     let host = existing.strip_prefix("blobstore://@").and_then(|rest| rest.split_once('/')).map(|(host, _)| host);
     match host.filter(is_expected) {
-        Some(host) if host.contains(provider_region) => {
-            let host = host.replace(provider_region, &region.provider_region);
-            Ok(url(&host, &region.name, bucket, &region.provider_region))
+        Some(host) if host.contains(aws_region) => {
+            let host = host.replace(aws_region, &region.aws_region);
+            Ok(url(&host, &region.name, bucket, &region.aws_region))
         }
         _ => Err(template.unexpected(format!("`FDB_BACKUP_URL` is `{existing}`, which does not match the other settings"))),
     }

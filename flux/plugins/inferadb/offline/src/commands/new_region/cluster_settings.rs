@@ -10,8 +10,19 @@ const FILE: &str = "cluster-settings.yaml";
 const MAX_CLUSTER_NAME: usize = 32;
 
 /// Settings that differ between the regions of an environment.
-const REGIONAL_SETTINGS: [&str; 7] =
-    ["CLUSTER_NAME", "DATABASE_ROLE", "REGION", "PROVIDER_REGION", "POD_CIDR", "FDB_BACKUP_BUCKET", "FDB_BACKUP_URL"];
+const REGIONAL_SETTINGS: [&str; 11] = [
+    "CLUSTER_NAME",
+    "DATABASE_ROLE",
+    "REGION",
+    "AWS_REGION",
+    "PROVIDER_TYPE",
+    "PROVIDER_REGION",
+    "AUTOSCALING_GROUPS",
+    "POD_CIDR",
+    "FDB_REDUNDANCY_MODE",
+    "FDB_BACKUP_BUCKET",
+    "FDB_BACKUP_URL",
+];
 
 pub(super) struct ClusterSettings {
     /// The name of the cluster, which is the name of its folder.

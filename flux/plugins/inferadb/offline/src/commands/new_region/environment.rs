@@ -11,8 +11,9 @@ use super::environments::{ENVIRONMENTS, environment_names, files_with_extension}
 use super::error::RegionError;
 use super::hcl::{HclFile, key_name, label, replace_ranges, string_entry};
 use super::region::Region;
+use crate::cli::Provider;
 use crate::error::{Error, Result};
-use crate::tree::path_on_disk;
+use crate::tree::{Tree, path_on_disk};
 
 pub(super) struct Environment {
     pub(super) name: String,
@@ -53,10 +54,21 @@ impl Environment {
         Ok(Environment { name: name.to_owned(), regions_file, values_file, modules })
     }
 
-    /// Returns the provider of the environment's regions, whose modules are in `regions/REGION/PROVIDER`.
-    pub(super) fn provider(&self) -> Result<&str> {
-        let source = self.regions_file.blocks("module").find_map(|block| block.body.get_attribute("source")?.value.as_str());
-        source.and_then(|source| source.rsplit('/').next()).ok_or_else(|| self.regions_file.missing("module of a region"))
+    /// Adds what the environment needs for a region on another cloud than AWS.
+    pub(super) fn add_cloud(&self, tree: &Tree, provider: Provider, changes: &mut Changes<'_>) -> Result<()> {
+        let folder = format!("{ENVIRONMENTS}/{}", self.name);
+        if provider != Provider::Aws && !tree.has_file(&format!("{folder}/clouds.tf")) {
+            return Err(RegionError::OnlyAws(self.name.clone()).into());
+        }
+        let (template, path) =
+            (format!("terraform/clouds/{}.tf.tmpl", provider.as_str()), format!("{folder}/{}.tf", provider.as_str()));
+        if tree.has_file(&template) {
+            let (old, new) = (tree.text(&path)?, tree.text(&template)?);
+            if old != new {
+                changes.edit(&path, &old, new);
+            }
+        }
+        Ok(())
     }
 
     /// Returns an error if the environment cannot have another region.

@@ -22,10 +22,10 @@ pub(super) enum RegionError {
         "cannot add a region to environment `{environment}`: `{path}` defines its own regions instead of using the modules in `terraform/regions`. Choose another `--env`."
     )]
     OwnRegions { path: String, environment: String },
-    #[error(
-        "environment `{environment}` supports `{existing}` only, because the environment's keys, buckets and DNS zone are hosted there. Use `--provider {existing}`."
-    )]
-    OtherProvider { environment: String, existing: String },
+    #[error("environment `{0}` supports `aws` only. Use `--provider aws`, or choose another `--env`.")]
+    OnlyAws(String),
+    #[error("`--{option}` has no effect on `{provider}`. Remove it.")]
+    UnusedOption { option: &'static str, provider: &'static str },
     #[error(
         "`{region}` and `{existing}` are in different AWS partitions, but an environment has one AWS account. Choose a region in the same partition."
     )]
@@ -41,11 +41,11 @@ pub(super) enum RegionError {
     #[error("already exists: {0}")]
     Exists(String),
     #[error(
-        "cannot derive the `{provider}` region from the name `{name}`. Only these names have a default: {known}. Set `--provider-region`."
+        "cannot derive the `{provider}` region from the name `{name}`. Only these names have a default: {known}. Set `--{option}`."
     )]
-    UnknownProviderRegion { name: String, provider: &'static str, known: String },
-    #[error("invalid `--{option} {value}`: AWS regions have names such as `eu-west-2`")]
-    InvalidProviderRegion { option: &'static str, value: String },
+    UnknownProviderRegion { name: String, provider: &'static str, known: String, option: &'static str },
+    #[error("invalid `--{option} {value}`: {cloud} regions have names such as `{example}`")]
+    InvalidProviderRegion { option: &'static str, value: String, cloud: &'static str, example: &'static str },
     #[error("there is no default region to copy backups to from `{region}`. Set `--backup-replica-region`.")]
     NoReplicaRegion { region: String },
     #[error(
@@ -53,9 +53,9 @@ pub(super) enum RegionError {
     )]
     SameReplicaRegion(String),
     #[error(
-        "invalid `--zones {zones}`: FoundationDB needs three different zones of `{region}`. `aws ec2 describe-availability-zones --region {region}` lists those of your account."
+        "invalid `--zones {zones}`: FoundationDB needs three different zones of `{region}`. `{command}` lists those of your account."
     )]
-    InvalidZones { zones: String, region: String },
+    InvalidZones { zones: String, region: String, command: String },
     #[error(
         "FoundationDB needs three availability zones, but `us-west-1` has two in most accounts. Choose another `--provider-region`, or set three with `--zones`."
     )]

@@ -5,6 +5,7 @@
 
 mod changes;
 mod cidr_blocks;
+mod cloud_regions;
 mod cluster;
 mod cluster_settings;
 mod environment;
@@ -39,12 +40,13 @@ pub(super) fn run(args: &NewRegionArgs) -> Result<Status> {
     let template = cluster_settings::find_template(&clusters, &environment.name)?;
     let cluster_folder = template.folder_in(name)?;
     check_is_new(&root, name, &environment, &cluster_folder)?;
-    let region = Region::new(args, &root, &tree, environment.provider()?, template)?;
+    let region = Region::new(args, &root, &tree, template)?;
     let cidr_blocks = cidr_blocks::choose(args, &cidr_blocks::find_used(&root)?)?;
-    let settings = cluster::settings(template, &region, &cidr_blocks)?;
+    let settings = cluster::settings(&tree, template, &region, &cidr_blocks)?;
 
     let mut changes = Changes::new(&root);
     region.add_files(&mut changes);
+    environment.add_cloud(&tree, args.provider, &mut changes)?;
     environment.add_region(&region, &cidr_blocks, &mut changes)?;
     cluster::add_folder(&tree, template, &cluster_folder, &settings, &mut changes)?;
     if args.dry_run {

@@ -36,6 +36,11 @@ fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
                 "aws ec2 describe-availability-zones --region {provider_region} --query 'AvailabilityZones[].ZoneName'"
             )],
         );
+    } else {
+        add(
+            "Prepare the cloud's account as docs/choosing-clouds.md describes, and add it to the environment.".to_owned(),
+            vec![format!("flux inferadb init {}", environment.name)],
+        );
     }
     if environment.has_tailscale() {
         add(

@@ -6,6 +6,7 @@ use std::path::Path;
 use hcl_edit::expr::Expression;
 
 use super::changes::Changes;
+use super::cloud_regions::{KNOWN_REGIONS, check_region, choose_region, choose_zones};
 use super::cluster_settings::ClusterSettings;
 use super::error::RegionError;
 use super::hcl::{HclFile, replace_ranges};
@@ -17,26 +18,15 @@ const REGIONS: &str = "terraform/regions";
 const TEMPLATE: &str = "terraform/regions/_template";
 const MAX_NAME: usize = 24;
 
-/// A name with a default AWS region, as in the Terraform provider, and a nearby region for copies of backups.
-struct KnownRegion {
-    name: &'static str,
-    provider_region: &'static str,
-    replica_region: &'static str,
-}
-
-const KNOWN_REGIONS: [KnownRegion; 3] = [
-    KnownRegion { name: "nyc1", provider_region: "us-east-1", replica_region: "us-west-2" },
-    KnownRegion { name: "sfo1", provider_region: "us-west-1", replica_region: "us-east-1" },
-    KnownRegion { name: "lon1", provider_region: "eu-west-2", replica_region: "eu-west-1" },
-];
-
 pub(super) struct Region {
     pub(super) name: String,
     pub(super) provider: &'static str,
     /// The cloud provider's name of the region.
     pub(super) provider_region: String,
     pub(super) zones: Vec<String>,
-    /// The cloud provider's region for copies of backups.
+    /// The AWS region with its secrets and buckets.
+    pub(super) aws_region: String,
+    /// The AWS region for copies of backups.
     pub(super) replica_region: String,
     /// The files to create. Empty if the module exists.
     new_files: Vec<(String, String)>,
@@ -56,20 +46,18 @@ pub(super) fn check_name(name: &str) -> Result<()> {
 
 impl Region {
     /// Reads the module of the region if it exists, or else creates it from the template.
-    pub(super) fn new(
-        args: &NewRegionArgs,
-        root: &Path,
-        tree: &Tree,
-        existing_provider: &str,
-        template: &ClusterSettings,
-    ) -> Result<Self> {
+    pub(super) fn new(args: &NewRegionArgs, root: &Path, tree: &Tree, template: &ClusterSettings) -> Result<Self> {
         let (name, provider) = (args.name.as_str(), args.provider.as_str());
         if !tree.has_folder(&format!("{TEMPLATE}/{provider}")) {
             return Err(RegionError::NoTemplate { provider, available: subfolders(tree, TEMPLATE) }.into());
         }
-        if existing_provider != provider {
-            let existing = existing_provider.to_owned();
-            return Err(RegionError::OtherProvider { environment: args.environment.clone(), existing }.into());
+        for (option, is_unused) in [
+            ("aws-region", args.provider == Provider::Aws && args.aws_region.is_some()),
+            ("zones", args.provider == Provider::DigitalOcean && !args.zones.is_empty()),
+        ] {
+            if is_unused {
+                return Err(RegionError::UnusedOption { option, provider }.into());
+            }
         }
         let folder = format!("{REGIONS}/{name}/{provider}");
         let region = if root.join(&folder).symlink_metadata().is_ok() {
@@ -77,9 +65,9 @@ impl Region {
         } else {
             Self::from_template(args, root, tree, &folder)?
         };
-        let existing = template.require("PROVIDER_REGION")?.to_owned();
-        if args.provider == Provider::Aws && partition(&existing) != partition(&region.provider_region) {
-            return Err(RegionError::OtherPartition { region: region.provider_region, existing }.into());
+        let existing = template.require("AWS_REGION")?.to_owned();
+        if partition(&existing) != partition(&region.aws_region) {
+            return Err(RegionError::OtherPartition { region: region.aws_region, existing }.into());
         }
         Ok(region)
     }
@@ -93,11 +81,14 @@ impl Region {
         let zones = variables.default_of("zones").and_then(Expression::as_array);
         let zones: Option<Vec<String>> =
             zones.and_then(|zones| zones.iter().map(|zone| Some(zone.as_str()?.to_owned())).collect());
-        let zones = zones.ok_or_else(|| variables.missing("list as the default of `zones`"))?;
         let (provider_region, replica_region) = (string("provider_region")?, string("backup_replica_region")?);
+        let zones = if args.provider == Provider::DigitalOcean { Some(vec![provider_region.clone()]) } else { zones };
+        let zones = zones.ok_or_else(|| variables.missing("list as the default of `zones`"))?;
+        let aws_region = if args.provider == Provider::Aws { provider_region.clone() } else { string("aws_region")? };
         let zones_option = (!args.zones.is_empty()).then(|| args.zones.join(","));
         for (option, value, existing) in [
             ("provider-region", args.provider_region.clone(), provider_region.clone()),
+            ("aws-region", args.aws_region.clone(), aws_region.clone()),
             ("backup-replica-region", args.backup_replica_region.clone(), replica_region.clone()),
             ("zones", zones_option, zones.join(",")),
         ] {
@@ -106,36 +97,36 @@ impl Region {
             }
         }
         let (name, provider) = (args.name.clone(), args.provider.as_str());
-        Ok(Region { name, provider, provider_region, zones, replica_region, new_files: Vec::new() })
+        Ok(Region { name, provider, provider_region, zones, aws_region, replica_region, new_files: Vec::new() })
     }
 
     fn from_template(args: &NewRegionArgs, root: &Path, tree: &Tree, folder: &str) -> Result<Self> {
         let (name, provider) = (args.name.as_str(), args.provider.as_str());
-        let known = KNOWN_REGIONS.iter().find(|known| known.name == name);
-        let provider_region = match (&args.provider_region, known) {
-            (Some(region), _) => check_aws_region("provider-region", region)?,
-            (None, Some(known)) => known.provider_region.to_owned(),
-            (None, None) => {
-                let known = KNOWN_REGIONS.iter().map(|known| format!("`{}` ({})", known.name, known.provider_region));
-                let known = known.collect::<Vec<_>>().join(", ");
-                return Err(RegionError::UnknownProviderRegion { name: name.to_owned(), provider, known }.into());
-            }
+        let provider_region = choose_region(name, args.provider, "provider-region", args.provider_region.as_deref())?;
+        let zones = choose_zones(args.provider, &args.zones, &provider_region)?;
+        let aws_region = match args.provider {
+            Provider::Aws => provider_region.clone(),
+            _ => choose_region(name, Provider::Aws, "aws-region", args.aws_region.as_deref())?,
         };
-        let zones = choose_zones(&args.zones, &provider_region)?;
         let replica_region = match &args.backup_replica_region {
-            Some(region) => check_aws_region("backup-replica-region", region)?,
-            None => find_nearby_region(root, tree, &provider_region)?,
+            Some(region) => check_region(Provider::Aws, "backup-replica-region", region)?,
+            None => find_nearby_region(root, tree, &aws_region)?,
         };
-        if replica_region == provider_region {
+        if replica_region == aws_region {
             return Err(RegionError::SameReplicaRegion(replica_region).into());
         }
         let quote = |text: &str| format!("\"{text}\"");
-        let defaults = [
+        let mut defaults = vec![
             ("name", quote(name)),
             ("provider_region", quote(&provider_region)),
-            ("zones", format!("[{}]", zones.iter().map(|zone| quote(zone)).collect::<Vec<_>>().join(", "))),
             ("backup_replica_region", quote(&replica_region)),
         ];
+        if args.provider != Provider::DigitalOcean {
+            defaults.push(("zones", format!("[{}]", zones.iter().map(|zone| quote(zone)).collect::<Vec<_>>().join(", "))));
+        }
+        if args.provider != Provider::Aws {
+            defaults.push(("aws_region", quote(&aws_region)));
+        }
         let template = format!("{TEMPLATE}/{provider}");
         let mut new_files = Vec::new();
         for path in tree.files_below(&template) {
@@ -144,7 +135,7 @@ impl Region {
                 if path.ends_with("/variables.tf") { set_defaults(&HclFile::parse(path, text)?, &defaults)? } else { text };
             new_files.push((format!("{folder}{}", &path[template.len()..]), text));
         }
-        Ok(Region { name: name.to_owned(), provider, provider_region, zones, replica_region, new_files })
+        Ok(Region { name: name.to_owned(), provider, provider_region, zones, aws_region, replica_region, new_files })
     }
 
     /// Adds the files of a new module.
@@ -177,46 +168,6 @@ fn subfolders(tree: &Tree, parent: &str) -> String {
     names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
 
-/// Checks the format of a region name, such as `eu-west-2` or `us-gov-east-1`.
-fn check_aws_region(option: &'static str, value: &str) -> Result<String> {
-    let parts: Vec<&str> = value.split('-').collect();
-    let is_word = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase());
-    let is_valid = match parts.as_slice() {
-        [area, middle @ .., number] => {
-            (2..=4).contains(&area.len())
-                && is_word(area)
-                && !middle.is_empty()
-                && middle.iter().all(is_word)
-                && number.len() == 1
-                && number.chars().all(|c| c.is_ascii_digit())
-        }
-        _ => false,
-    };
-    if is_valid {
-        return Ok(value.to_owned());
-    }
-    Err(RegionError::InvalidProviderRegion { option, value: value.to_owned() }.into())
-}
-
-fn choose_zones(requested: &[String], region: &str) -> Result<Vec<String>> {
-    if requested.is_empty() {
-        if region == "us-west-1" {
-            return Err(RegionError::TwoZones.into());
-        }
-        return Ok(["a", "b", "c"].map(|zone| format!("{region}{zone}")).into());
-    }
-    let is_in_region = |zone: &String| {
-        zone.strip_prefix(region).is_some_and(|suffix| {
-            !suffix.is_empty() && suffix.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
-        })
-    };
-    let distinct: BTreeSet<&String> = requested.iter().collect();
-    if requested.len() == 3 && distinct.len() == 3 && requested.iter().all(is_in_region) {
-        return Ok(requested.to_vec());
-    }
-    Err(RegionError::InvalidZones { zones: requested.join(","), region: region.to_owned() }.into())
-}
-
 /// Returns the AWS partition of a region. Each partition needs its own account.
 fn partition(region: &str) -> &str {
     ["cn-", "us-gov-", "eusc-"].into_iter().find(|prefix| region.starts_with(prefix)).unwrap_or("aws")
@@ -224,7 +175,7 @@ fn partition(region: &str) -> &str {
 
 /// Returns a region for copies of backups: a known one, or one that another module uses in the same area.
 fn find_nearby_region(root: &Path, tree: &Tree, region: &str) -> Result<String> {
-    if let Some(known) = KNOWN_REGIONS.iter().find(|known| known.provider_region == region) {
+    if let Some(known) = KNOWN_REGIONS.iter().find(|known| known.aws == region) {
         return Ok(known.replica_region.to_owned());
     }
     let area = |region: &str| region.split('-').next().unwrap_or_default().to_owned();
@@ -255,24 +206,6 @@ mod tests {
         }
         for invalid in ["", "Lon1", "lon_1", "-lon", "lon-", "1lon", "lön1", "a.b", "../a", "a/b", "for", &"n".repeat(25)] {
             assert!(check_name(invalid).is_err(), "{invalid}");
-        }
-    }
-
-    #[test]
-    fn known_regions_match_the_documentation_of_the_provider() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../docs/index.md")).unwrap();
-        for KnownRegion { name, provider_region, .. } in KNOWN_REGIONS {
-            assert!(page.contains(&format!("| `{name}` | `{provider_region}` |")), "{name}");
-        }
-    }
-
-    #[test]
-    fn checks_aws_region_names() {
-        for valid in ["us-east-1", "eusc-de-east-1", "us-gov-west-1", "ap-southeast-7"] {
-            assert!(check_aws_region("provider-region", valid).is_ok(), "{valid}");
-        }
-        for invalid in ["", "us", "us-east", "us-east-12", "us-1", "US-east-1", "us--1", "europe-west1", "us-east-1a"] {
-            assert!(check_aws_region("provider-region", invalid).is_err(), "{invalid}");
         }
     }
 }

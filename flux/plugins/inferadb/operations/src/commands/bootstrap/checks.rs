@@ -32,6 +32,7 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
             .next(format!("Add it to `{}/terraform.tfvars`.", deployment.environment.terraform_folder())));
     }
     tools(run).await?;
+    controller_token(run)?;
 
     let step = Step::start("Checking the account");
     deployment.check_credentials(run.first_cluster()?).await?;
@@ -47,11 +48,13 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
         }
         accounts.push(account);
     }
+    // DigitalOcean has no quota of vCPUs.
+    let has_checked_quotas = run.includes(Phase::Infrastructure) && accounts.iter().all(|account| !account.quotas.is_empty());
     let account = accounts.into_iter().next().ok_or_else(|| Error::new("no cluster is selected"))?;
     step.finish(if deployment.is_on_docker() {
         "Docker is running".to_owned()
     } else {
-        format!("AWS account {}{}", account.id, if run.includes(Phase::Infrastructure) { ", with enough vCPUs" } else { "" })
+        format!("AWS account {}{}", account.id, if has_checked_quotas { ", with enough vCPUs" } else { "" })
     });
 
     if let (Some(domain), Some(zone), true) =
@@ -102,20 +105,31 @@ async fn tools(run: &Run<'_>) -> Result<()> {
     Ok(())
 }
 
+/// Terraform would only report it after the user has delegated the DNS zone.
+fn controller_token(run: &Run<'_>) -> Result<()> {
+    const VARIABLE: &str = "TF_VAR_digitalocean_controller_token";
+    let is_needed = run.deployment.clusters()?.iter().any(|cluster| cluster.provider_type == "digitalocean");
+    if is_needed && run.includes(Phase::Infrastructure) && std::env::var_os(VARIABLE).is_none_or(|token| token.is_empty()) {
+        return Err(Error::new("the controllers on DigitalOcean need their own token")
+            .next(format!("Set `{VARIABLE}`, as docs/choosing-clouds.md describes.")));
+    }
+    Ok(())
+}
+
 fn quotas(cluster: &Cluster, account: &Account) -> Result<()> {
     let Some(quota) = account.quotas.iter().find(|quota| quota.used.saturating_add(quota.needed) > quota.limit) else {
         return Ok(());
     };
     let region = &cluster.provider_region;
+    let page = match &cluster.gcp_project {
+        Some(project) => format!("https://console.cloud.google.com/iam-admin/quotas?project={project}"),
+        None => format!("https://{region}.console.aws.amazon.com/servicequotas/home/services/ec2/quotas"),
+    };
     Err(Error::new(format!(
         "{} needs {} vCPUs, but the account uses {} of {} in {region}",
         cluster.name, quota.needed, quota.used, quota.limit
     ))
-    .next(format!(
-        "Increase the quota \"{}\" to at least {}: https://{region}.console.aws.amazon.com/servicequotas/home/services/ec2/quotas",
-        quota.name,
-        quota.used.saturating_add(quota.needed)
-    )))
+    .next(format!("Increase the quota \"{}\" to at least {}: {page}", quota.name, quota.used.saturating_add(quota.needed))))
 }
 
 /// Whether Flux is installed and can read the repository. A cluster that is not complete yet does not answer, and has no Flux.

@@ -53,7 +53,7 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
                 check_no_master_key(run, &store).await?;
             }
             secrets.new.push((entry.key, properties));
-        } else if need == Need::Optional && entry.key != "fdb-dr" {
+        } else if need == Need::Optional && !["fdb-dr", "tailscale-router"].contains(&entry.key) {
             secrets.left_out.push(entry.key);
         }
     }
@@ -88,6 +88,10 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
 fn need(run: &Run<'_>, key: &str) -> Result<Need> {
     let (environment, values) = (&run.deployment.environment, &run.deployment.values);
     let (need, is_used) = match key {
+        // DigitalOcean has no routers, but the region of a drill may.
+        "tailscale-router" if run.deployment.clusters()?.iter().all(|cluster| cluster.provider_type == "digitalocean") => {
+            (Need::Optional, values.has_tailscale(environment))
+        }
         "tailscale-router" => (Need::Required, values.has_tailscale(environment)),
         "fdb-dr" if run.deployment.clusters()?.into_iter().any(Cluster::is_standby) => (Need::Required, true),
         // For the region of a drill.

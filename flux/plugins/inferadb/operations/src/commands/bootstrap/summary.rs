@@ -19,6 +19,8 @@ use crate::terraform::Plan;
 pub(super) struct Summary {
     environment: String,
     account: Option<String>,
+    #[serde(skip)]
+    place: String,
     clusters: Vec<String>,
     changes: Vec<ResourceChange>,
     /// Whether the infrastructure can only be planned later, when the DNS zone exists.
@@ -61,6 +63,7 @@ impl Summary {
         Ok(Self {
             environment: deployment.name().to_owned(),
             account: deployment.values.text("account").map(str::to_owned),
+            place: deployment.place(&run.clusters),
             clusters: run.clusters.iter().map(|cluster| cluster.name.clone()).collect(),
             changes: all,
             awaits_zone: matches!(plans.infrastructure, InfrastructurePlan::NeedsZone),
@@ -103,7 +106,7 @@ impl Summary {
 impl Report for Summary {
     fn text(&self) -> String {
         let clusters = self.clusters.join(" and ");
-        let place = self.account.as_ref().map_or_else(|| "on Docker".to_owned(), |id| format!("in the AWS account {id}"));
+        let place = &self.place;
         if !self.has_changes() {
             return format!("No changes for {clusters} {place}.\n");
         }

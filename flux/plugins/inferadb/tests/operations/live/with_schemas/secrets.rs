@@ -14,13 +14,13 @@ use super::controllers::{Controllers, Identity, manifests};
 use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
 const MANIFESTS: &[&str] = &[
-    "apps/aws/email-secret.yaml",
-    "apps/aws/keys/external-secrets.yaml",
+    "apps/shared/email-secret.yaml",
+    "apps/shared/keys/external-secrets.yaml",
     "components/foundationdb-storage/certificate.yaml",
     "database/base/certificates.yaml",
     "database/base/cluster.yaml",
     "database/base/status.yaml",
-    "infrastructure/aws/foundationdb-ca/external-secret.yaml",
+    "infrastructure/shared/foundationdb-ca/external-secret.yaml",
     "infrastructure/base/configs/foundationdb-operator/certificates.yaml",
 ];
 /// Text that is in every secret.

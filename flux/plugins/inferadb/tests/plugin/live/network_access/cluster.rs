@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 use serde_json::Value;
-use test_support::repository;
 
 use super::workloads::{self, Pod};
 use super::{items, text};
-use crate::repo::build_this_repository;
+use crate::repo::build_on_every_cloud;
+
+pub(crate) const METADATA_SERVICE: &str = "169.254.169.254/32";
 
 pub(crate) struct Cluster {
     pub(crate) name: String,
@@ -49,8 +50,8 @@ impl Cluster {
         found.unwrap_or_else(|| panic!("{} has no {kind} {namespace}/{name}", self.name))
     }
 
-    pub(crate) fn environment(&self) -> &str {
-        text(&self.object("ConfigMap", "flux-system", "cluster-settings")["data"]["ENVIRONMENT"])
+    pub(crate) fn setting(&self, name: &str) -> &str {
+        text(&self.object("ConfigMap", "flux-system", "cluster-settings")["data"][name])
     }
 
     /// Returns the CIDR blocks that policies name. Each is an endpoint of its own.
@@ -83,12 +84,7 @@ pub(crate) fn values_of<'v>(value: &'v Value, names: &[&str]) -> Vec<&'v Value> 
 
 pub(crate) fn all() -> &'static [Cluster] {
     static CLUSTERS: OnceLock<Vec<Cluster>> = OnceLock::new();
-    CLUSTERS.get_or_init(|| {
-        let build = build_this_repository(&["--releases", "auto"]);
-        let clusters: Vec<_> = items(&build["clusters"]).map(Cluster::parse).collect();
-        assert_eq!(clusters.len(), std::fs::read_dir(repository().join("flux/clusters")).unwrap().count());
-        clusters
-    })
+    CLUSTERS.get_or_init(|| build_on_every_cloud(&["--releases", "auto"]).iter().map(Cluster::parse).collect())
 }
 
 pub(crate) fn named(name: &str) -> &'static Cluster {

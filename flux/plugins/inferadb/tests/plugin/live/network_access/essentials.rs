@@ -76,13 +76,13 @@ fn flux_reaches_the_api_server_dns_and_git() {
     assert_allowed(flux_connections);
 }
 
-/// Our policies only allow. So if Flux works with each of them alone, it works with any subset.
+/// Allow rules add up, and a deny rule has the same effect alone. So if Flux works with each policy alone,
+/// it works with any subset.
 #[test]
 #[ignore = "needs kustomize, helm, charts and network-oracle"]
 fn flux_works_whichever_policy_arrives_first() {
     for cluster in cluster::all() {
         let (policies, required) = (cluster::policies(cluster), flux_connections(cluster));
-        assert!(policies.iter().all(|policy| cluster::values_of(policy, &["ingressDeny", "egressDeny"]).is_empty()));
         let can_affect_flux =
             |policy: &&Value| ["", "flux-system", "kube-system"].contains(&text(&policy["metadata"]["namespace"]));
         for policy in policies.iter().filter(can_affect_flux) {

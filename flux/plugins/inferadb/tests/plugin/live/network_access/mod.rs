@@ -16,7 +16,8 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use cluster::Cluster;
+use cluster::{Cluster, METADATA_SERVICE};
+use oracle::{Connection, Port};
 use table::Table;
 
 /// Returns the items of a list, or none if the value is missing.
@@ -54,6 +55,27 @@ fn the_page_lists_the_workloads_of_charts_that_are_not_rendered() {
     assert_eq!(table::not_checked(), actual);
 }
 
+#[test]
+#[ignore = "needs kustomize, helm, charts and network-oracle"]
+fn no_policy_can_open_the_metadata_service() {
+    for cluster in cluster::all() {
+        let mut policies = cluster::policies(cluster);
+        policies.push(json!({
+            "apiVersion": "cilium.io/v2", "kind": "CiliumClusterwideNetworkPolicy", "metadata": {"name": "allow-everything"},
+            "spec": {"endpointSelector": {}, "egress": [{"toEntities": ["all"]}, {"toCIDR": [METADATA_SERVICE]}]},
+        }));
+        let (on_host, pods): (Vec<_>, Vec<_>) = cluster.pods.iter().partition(|pod| pod.uses_host_network);
+        assert!(on_host.iter().all(|pod| pod.namespace == "kube-system"), "{}", cluster.name);
+        let targets = [(METADATA_SERVICE, 80), (METADATA_SERVICE, 443), ("world", 80)];
+        let connections: Vec<_> =
+            pods.iter().flat_map(|pod| targets.map(|(to, port)| Connection::new(&pod.id(), to, Port::Tcp(port)))).collect();
+        let denied = oracle::denied(cluster, &policies, &connections);
+        for connection in &connections {
+            assert_eq!(denied.contains(&connection), connection.to == METADATA_SERVICE, "{}: {connection}", cluster.name);
+        }
+    }
+}
+
 fn change_policy(cluster: &Cluster, namespace: &str, name: &str, change: impl Fn(&mut Value)) -> Vec<Value> {
     let mut policies = cluster::policies(cluster);
     let is_match = |policy: &&mut Value| policy["metadata"]["namespace"] == namespace && policy["metadata"]["name"] == name;
@@ -75,7 +97,7 @@ fn a_removed_rule_and_a_widened_rule_are_noticed() {
         policy["spec"]["ingress"][0]["fromEntities"].as_array_mut().unwrap().push(json!("world"));
     });
     let line = |from| format!("dev-local: allowed, but not in the table: {from} -> cert-manager/cert-manager-webhook: 10250");
-    assert_eq!(table.compare(cluster, &widened), ["10.5.255.250/32", "world"].map(line));
+    assert_eq!(table.compare(cluster, &widened), ["10.5.255.250/32", METADATA_SERVICE, "world"].map(line));
 }
 
 /// Otherwise, the results of network-oracle would not apply to our clusters.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 use test_support::repository;
 
-use super::cluster::{Cluster, values_of};
+use super::cluster::{Cluster, METADATA_SERVICE, values_of};
 use super::oracle::{self, Connection, NODES, Port};
 
 pub(crate) struct Table(Vec<Row>);
@@ -15,8 +15,8 @@ struct Row {
     to: Vec<String>,
     /// The first and last port of each range.
     ports: Vec<(Port, Port)>,
-    /// Empty for all environments.
-    environments: Vec<String>,
+    /// Environments and clouds. Empty for all.
+    places: Vec<String>,
 }
 
 /// Returns the rows of all tables with this header. A cell is a list of values with commas between them.
@@ -62,7 +62,9 @@ fn expand(name: &str, cluster: &Cluster) -> Vec<(String, bool)> {
 
 impl Row {
     fn applies_to(&self, cluster: &Cluster) -> bool {
-        self.environments.is_empty() || self.environments.iter().any(|environment| environment == cluster.environment())
+        let (environment, cloud) = (cluster.setting("ENVIRONMENT"), cluster.setting("PROVIDER_TYPE"));
+        let is_match = |place: &String| place == environment || place == cloud || *place == format!("{environment} on {cloud}");
+        self.places.is_empty() || self.places.iter().any(is_match)
     }
 
     fn connections(&self, cluster: &Cluster, scanned: &BTreeSet<Port>) -> Vec<Connection> {
@@ -75,6 +77,7 @@ impl Row {
                 connections.extend(ports.iter().map(|port| Connection::new(from, to, *port)));
             }
         }
+        connections.retain(|it| it.to != METADATA_SERVICE || matches!(it.port, Port::Tcp(53) | Port::Udp(_)));
         connections
     }
 }
@@ -84,7 +87,7 @@ impl Table {
         let row = |cells: Vec<Vec<String>>| {
             assert!(!cells[4].is_empty(), "the row from {:?} to {:?} has no reason", cells[0], cells[1]);
             let ports = cells[2].iter().flat_map(|text| parse_ports(text)).collect();
-            Row { from: cells[0].clone(), to: cells[1].clone(), ports, environments: cells[3].clone() }
+            Row { from: cells[0].clone(), to: cells[1].clone(), ports, places: cells[3].clone() }
         };
         Table(rows("| from | to | ports | only in | why |").into_iter().map(row).collect())
     }

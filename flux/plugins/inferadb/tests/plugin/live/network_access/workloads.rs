@@ -109,6 +109,7 @@ fn stand_ins(release: &Value) -> Vec<Pod> {
         |pod: &Value| pod["if"].as_str().is_none_or(|path| release["spec"]["values"].pointer(path) == Some(&json!(true)));
     let stand_in = |(workload, pod): (&String, &Value)| Pod {
         stands_in_for: Some(name.to_owned()),
+        uses_host_network: release["spec"]["values"]["hostNetwork"] == true,
         ..Pod::new(namespace, workload, &Value::Null).with_labels(&pod["labels"]).with_ports(&pod["ports"])
     };
     workloads.iter().filter(|(_, pod)| is_enabled(pod)).map(stand_in).collect()

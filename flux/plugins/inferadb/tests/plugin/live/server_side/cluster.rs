@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::pod_security;
-use crate::repo::build_this_repository;
+use crate::repo::build_on_every_cloud;
 
 /// A cluster and its objects.
 pub(crate) struct Cluster {
@@ -23,10 +23,10 @@ impl Cluster {
 
 /// Builds all clusters.
 pub(crate) fn all() -> Vec<Cluster> {
-    let built = build_this_repository(&["--releases", "never"]);
+    let built = build_on_every_cloud(&["--releases", "never"]);
     let list = |value: &Value| value.as_array().unwrap().clone();
     let objects = |cluster: &Value| list(&cluster["kustomizations"]).iter().flat_map(|one| list(&one["objects"])).collect();
-    list(&built["clusters"])
+    built
         .iter()
         .map(|cluster| Cluster { name: cluster["name"].as_str().unwrap().to_owned(), objects: objects(cluster) })
         .collect()

@@ -1,10 +1,5 @@
 //! All objects of all clusters.
 
-use std::collections::BTreeSet;
-use std::fs;
-
-use test_support::repository;
-
 use crate::live::server_side::definitions::{Definitions, preferred};
 use crate::live::server_side::dry_run::DryRun;
 use crate::live::server_side::server::ApiServer;
@@ -15,7 +10,7 @@ use crate::live::server_side::{cluster, pod_templates};
 fn an_api_server_accepts_all_objects_and_pods() {
     let definitions = Definitions::installed();
     let clusters = cluster::all();
-    let (mut rejected, mut covered) = (Vec::new(), BTreeSet::new());
+    let mut rejected = Vec::new();
     for cluster in &clusters {
         let server = ApiServer::start(&cluster.pod_security(), &definitions);
         assert_eq!(server.api.get("/version").body["gitVersion"], format!("v{}", preferred("kubernetes")));
@@ -32,10 +27,6 @@ fn an_api_server_accepts_all_objects_and_pods() {
         );
         assert!(cluster.objects.len() > 20 && !pods.is_empty(), "{}: too few objects", cluster.name);
         rejected.extend(objects.iter().chain(&created).map(|rejection| format!("{}: {rejection}", cluster.name)));
-        covered.insert(cluster.name.clone());
     }
-    let folders = fs::read_dir(repository().join("flux/clusters")).unwrap();
-    let folders: BTreeSet<String> = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
-    assert_eq!(covered, folders, "the test must cover every cluster");
     assert!(rejected.is_empty(), "{} rejected:\n{}", rejected.len(), rejected.join("\n"));
 }

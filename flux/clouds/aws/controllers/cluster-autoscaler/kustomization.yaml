@@ -1,0 +1,8 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - ../../../../components/cluster-autoscaler
+  - namespace
+  - network-policies.yaml
+patches:
+  - path: values.yaml

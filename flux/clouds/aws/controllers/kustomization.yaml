@@ -1,0 +1,7 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - cluster-autoscaler
+  - ebs-csi-driver
+  - network-load-balancers.yaml
+  - node-termination-handler

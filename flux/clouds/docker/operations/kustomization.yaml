@@ -1,0 +1,4 @@
+# Nothing differs on this cloud.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources: []

@@ -1,0 +1,18 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: region-gate
+  namespace: inferadb
+spec:
+  replicas: 2
+  template:
+    spec:
+      containers:
+        - name: gate
+          env:
+            - name: PUBLIC_URL
+              value: https://${DNS_RECORD}.${DNS_ZONE}/healthz
+            - name: INTERNET_URLS # if none of them answers either, this region is cut off
+              value: https://sts.${AWS_REGION}.amazonaws.com https://github.com
+            - name: DATABASE_URL # remove it while fdb-status has an older minor version than the servers
+              value: http://fdb-status:8080/database

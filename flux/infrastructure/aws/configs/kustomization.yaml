@@ -1,7 +1,0 @@
-# What clusters on AWS run after cert-manager is ready: ../README.md
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - pod-identity-webhook
-  - secret-store
-  - tailscale-proxy-class.yaml

@@ -1,8 +1,0 @@
-# Adds nodes to worker pools with `autoscaling` when pods are pending, and removes idle ones.
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - namespace
-  - network-policies.yaml
-  - source.yaml
-  - helmrelease.yaml

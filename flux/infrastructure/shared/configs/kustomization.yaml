@@ -1,0 +1,7 @@
+# What staging and production run after cert-manager is ready: ../README.md
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - pod-identity-webhook
+  - secret-store
+  - tailscale-proxy-class.yaml

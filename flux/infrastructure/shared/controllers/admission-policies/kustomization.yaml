@@ -1,0 +1,8 @@
+# The API server evaluates these policies itself, so they apply even when no pod runs.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - fdb-layout.yaml
+  - fdb-volume-size.yaml
+  - host-network.yaml
+  - role-token.yaml

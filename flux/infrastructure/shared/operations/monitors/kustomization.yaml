@@ -1,0 +1,7 @@
+# A PodMonitor for each controller, with the rule that lets Prometheus in.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - flagger.yaml
+  - pod-identity-webhook.yaml
+  - nodes
