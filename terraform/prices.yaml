@@ -28,10 +28,36 @@ gb:
   between_regions: 0.02
   internet: 0.09
 
+# Unconfirmed list prices of the other clouds. Buckets, secrets and DNS of their regions have AWS' prices.
+gcp: # us-west1
+  instance_types:
+    e2-micro: { hour: 0.0084, vcpus: 2, memory_gib: 1 }
+    e2-medium: { hour: 0.0335, vcpus: 2, memory_gib: 4, alias: small }
+    e2-standard-2: { hour: 0.067, vcpus: 2, memory_gib: 8 }
+    e2-standard-4: { hour: 0.134, vcpus: 4, memory_gib: 16, alias: medium }
+    e2-standard-8: { hour: 0.268, vcpus: 8, memory_gib: 32, alias: large }
+    n2-highmem-2: { hour: 0.131, vcpus: 2, memory_gib: 16 }
+  spot_share: 0.4
+  hour:
+    load_balancer: 0.025 # up to five forwarding rules
+    internal_proxy: 0.025
+    nat_instance: 0.0014
+    public_address: 0.005
+  month: { disk_gib: 0.1 }
+  gb: { nat_gateway: 0.045, between_zones: 0.01, internet: 0.12 }
+digitalocean: # Droplets as in an undated output of `doctl compute size list`
+  instance_types:
+    s-2vcpu-4gb: { month: 24, vcpus: 2, memory_gib: 4, alias: small }
+    s-4vcpu-8gb: { month: 48, vcpus: 4, memory_gib: 8, alias: medium }
+    s-4vcpu-16gb-amd: { month: 84, vcpus: 4, memory_gib: 16 }
+    s-8vcpu-16gb: { month: 96, vcpus: 8, memory_gib: 16, alias: large }
+    m-2vcpu-16gb: { month: 84, vcpus: 2, memory_gib: 16 }
+  month: { disk_gib: 0.1, load_balancer: 12, spaces: 5 }
+
 # GB in each region, for transfers per month. These are guesses. `data` is the size of the database's keys and values, and
-# `secrets` is their number.
+# `secrets` is their number. `to_s3` and `from_s3` are billed only for regions on other clouds.
 usage:
   trial: { data: 1, observability: 0, nat_gateway: 0, between_zones: 0, internet: 10, secrets: 3 }
-  staging: { data: 5, observability: 400, nat_gateway: 100, between_zones: 500, internet: 50, secrets: 14 }
-  production: { data: 20, observability: 400, nat_gateway: 500, between_zones: 5000, internet: 500, secrets: 11 }
+  staging: { data: 5, observability: 400, nat_gateway: 100, between_zones: 500, internet: 50, secrets: 14, to_s3: 600, from_s3: 400 }
+  production: { data: 20, observability: 400, nat_gateway: 500, between_zones: 5000, internet: 500, secrets: 11, to_s3: 1000, from_s3: 800 }
 daily_writes_share: 0.1 # of `data`: what a day adds to the backup's mutation log. A guess

@@ -22,8 +22,10 @@ pub fn remove_added(root: &Path) {
             let values: String = values.split_inclusive('\n').filter(|line| !is_entry(line)).collect();
             fs::write(folder.join("terraform.tfvars"), values).unwrap();
             let text = fs::read_to_string(folder.join("regions.tf")).unwrap();
-            let module = format!("module \"{region}\" {{\n  source = \"../../regions/{region}/aws\"\n}}\n\n");
-            let text = text.replace(&module, "").replace(&format!(", module.{region}.region"), "");
+            let module = |cloud| format!("module \"{region}\" {{\n  source = \"../../regions/{region}/{cloud}\"\n}}\n\n");
+            let clouds = names(&root.join("terraform/regions/_template"));
+            let text = clouds.into_iter().fold(text, |text, cloud| text.replace(&module(cloud), ""));
+            let text = text.replace(&format!(", module.{region}.region"), "");
             fs::write(folder.join("regions.tf"), text).unwrap();
         }
     }

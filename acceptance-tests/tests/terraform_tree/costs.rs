@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use inferadb_offline::environment::{self, Backups, Environment, Pool, Values};
+use inferadb_offline::environment::{self, Backups, CostItem, Environment, Pool, Values};
 use test_support::repository;
 
 use crate::generated::assert_up_to_date;
@@ -35,11 +35,12 @@ fn estimate(column: &str) -> Estimate {
     if let Some(size) = words.next() {
         values.set(&environment, "size", size.into()).unwrap();
     }
-    let (costs, prices) = (environment.estimate(&values).unwrap(), environment.prices().unwrap());
+    let clouds = vec!["aws"; environment.regions().len()];
+    let (costs, prices) = (environment.estimate_on(&values, &clouds).unwrap(), environment.prices().unwrap());
     assert_eq!(costs.unpriced, Vec::<String>::new(), "add these machine types to terraform/prices.yaml");
     let vcpus = |nodes: fn(&Pool) -> f64| {
         let of_node = |pool: &Pool| prices.instance_type(&pool.machine_type).unwrap().1["vcpus"].as_f64().unwrap();
-        environment.pools(&values).iter().map(|pool| nodes(pool) * of_node(pool)).sum()
+        environment.pools(&values, "aws").iter().map(|pool| nodes(pool) * of_node(pool)).sum()
     };
     Estimate {
         costs,
@@ -81,6 +82,21 @@ fn limits_table(estimates: &[Estimate]) -> String {
     .concat()
 }
 
+fn clouds_table() -> String {
+    let mut table = "| environment | clouds of its regions | instances, $ | total, $ |\n| --- | --- | --- | --- |\n".to_owned();
+    for (name, first) in [("staging", None), ("production", Some("aws"))] {
+        let environment = Environment::open(repository(), name).unwrap();
+        for cloud in ["aws", "gcp", "digitalocean"] {
+            let clouds: Vec<&str> = first.into_iter().chain([cloud]).collect();
+            let costs = environment.estimate_on(&Values::default(), &clouds).unwrap();
+            assert_eq!(costs.unpriced, Vec::<String>::new(), "add these machine types to terraform/prices.yaml");
+            let instances: f64 = costs.items.iter().filter(|item| item.name.starts_with('`')).map(CostItem::monthly).sum();
+            let _ = writeln!(table, "| {name} | `{}` | {instances} | {} |", clouds.join("`, `"), costs.total());
+        }
+    }
+    table
+}
+
 fn backups_table() -> String {
     let environment = Environment::open(repository(), "production").unwrap();
     let prices = environment.prices().unwrap();
@@ -107,6 +123,7 @@ fn budgets_fit_and_page_is_up_to_date() {
     let page = with_table(&read(PAGE), "costs", &costs_table(&estimates));
     let page = with_table(&page, "limits", &limits_table(&estimates));
     let page = with_table(&page, "backups", &backups_table());
+    let page = with_table(&page, "clouds", &clouds_table());
     assert_up_to_date(PAGE, &page);
     // A budget warns at 80% of its limit. That should be above the expected costs, but not far.
     for estimate in estimates {

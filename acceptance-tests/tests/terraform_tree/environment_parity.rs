@@ -93,8 +93,8 @@ fn staging_and_production_share_their_configuration() {
         |directory: &str| -> Vec<String> { files(directory).into_iter().filter(|file| !file.ends_with(".tfvars")).collect() };
     assert_eq!(configuration(&staging), configuration(&production));
     for file in configuration(&staging) {
-        // These describe one environment: its names and its regions.
-        if !["environment.tf", "regions.tf"].contains(&file.as_str()) {
+        // These describe one environment: its names, its clouds and its regions.
+        if !["environment.tf", "gcp.tf", "regions.tf"].contains(&file.as_str()) {
             assert_eq!(read(&format!("{staging}/{file}")), read(&format!("{production}/{file}")), "{file}");
         }
     }

@@ -18,12 +18,12 @@ use crate::roles::{
 use crate::settings;
 use crate::tree::{Tree, read};
 
-const PRODUCTION: &str = "environments/production";
-const STAGING: &str = "environments/staging";
+pub(crate) const PRODUCTION: &str = "environments/production";
+pub(crate) const STAGING: &str = "environments/staging";
 const SNAPSHOTS: &str = "inferadb-production-etcd-snapshots";
 
 /// Counts the nodes of a region by pool.
-fn pool_sizes(region: &Json) -> BTreeMap<String, usize> {
+pub(crate) fn pool_sizes(region: &Json) -> BTreeMap<String, usize> {
     let mut sizes = BTreeMap::new();
     for node in region["nodes"].as_object().unwrap().values() {
         *sizes.entry(node["pool"].as_str().unwrap_or("control-plane").to_owned()).or_default() += 1;
@@ -42,7 +42,7 @@ async fn assert_committed_settings(tree: &Tree, environment: &str, region: &str,
 }
 
 /// Copies the tree, with networks of production and staging that this machine answers.
-async fn start(kind: Kind) -> Tree {
+pub(crate) async fn start(kind: Kind) -> Tree {
     let tree = Tree::with_aws(kind, Install::Override).await;
     let [first, second] = tree.cidr_blocks();
     tree.replace(&format!("terraform/{PRODUCTION}/terraform.tfvars"), &[("10.10.0.0/16", &first), ("10.20.0.0/16", &second)]);
@@ -51,7 +51,7 @@ async fn start(kind: Kind) -> Tree {
     tree
 }
 
-fn ingress_address(region: &Json) -> Ipv4Addr {
+pub(crate) fn ingress_address(region: &Json) -> Ipv4Addr {
     region["ingress_address"].as_str().unwrap().parse().unwrap()
 }
 
@@ -63,7 +63,7 @@ async fn workers(tree: &Tree, cluster: &str) -> Vec<Object> {
 }
 
 /// Waits until a DNS name resolves to an address.
-async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
+pub(crate) async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
     let mut resolved = Vec::new();
     let wait = tokio::time::timeout(Duration::from_mins(1), async {
         while resolved != [address] {
@@ -76,7 +76,7 @@ async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
 }
 
 /// Stops the primary's workers and starts them again. DNS must switch to the secondary and back.
-async fn assert_failover(tree: &Tree, regions: &Json) {
+pub(crate) async fn assert_failover(tree: &Tree, regions: &Json) {
     let name = "api.inferadb.com";
     let (primary, secondary) = (&regions["nyc1"], &regions["sfo1"]);
     let nodes = tree.sandbox.nodes().unwrap();
@@ -139,12 +139,16 @@ async fn create_and_destroy_production(kind: Kind) {
     let unprotect = ["-var=deletion_protection=false"];
     tree.apply(PRODUCTION, &unprotect).await.succeeds();
     tree.destroy(PRODUCTION, &unprotect).await.succeeds();
-    tree.boto3(&format!("bucket = boto3.resource('s3').Bucket('{SNAPSHOTS}')\nbucket.objects.delete()\nbucket.delete()")).await;
+    delete_etcd_snapshots(&tree).await;
     tree.assert_empty().await;
 }
 
+pub(crate) async fn delete_etcd_snapshots(tree: &Tree) {
+    tree.boto3(&format!("bucket = boto3.resource('s3').Bucket('{SNAPSHOTS}')\nbucket.objects.delete()\nbucket.delete()")).await;
+}
+
 /// Creates a bucket for production's snapshots of etcd, as its user does.
-async fn enable_etcd_snapshots(tree: &Tree) {
+pub(crate) async fn enable_etcd_snapshots(tree: &Tree) {
     tree.boto3(&format!("boto3.client('s3').create_bucket(Bucket='{SNAPSHOTS}')")).await;
     let key = "arn:aws:kms:us-east-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab";
     let values = format!("etcd_snapshots = {{ bucket = \"{SNAPSHOTS}\", kms_key_arn = \"{key}\" }}\n");
@@ -153,7 +157,7 @@ async fn enable_etcd_snapshots(tree: &Tree) {
 
 /// Returns the Helm values of a controller in the GitOps tree, with the settings of a cluster.
 fn chart_values(controller: &str, cluster: &str) -> Json {
-    let mut release = read(&format!("flux/infrastructure/aws/controllers/{controller}/helmrelease.yaml"));
+    let mut release = read(&format!("flux/clouds/aws/controllers/{controller}/helmrelease.yaml"));
     for (name, value) in settings::committed(cluster) {
         release = release.replace(&format!("${{{name}}}"), &value);
     }
@@ -245,8 +249,8 @@ fn assert_roles_have_the_boundary(plan: &Json, environment: &str) {
     let changes = plan["resource_changes"].as_array().unwrap();
     for (kind, pointer) in [
         ("aws_iam_role", "/permissions_boundary"),
-        ("inferadb_cluster", "/permissions_boundary"),
-        ("inferadb_fdb_backup", "/replica/permissions_boundary"),
+        ("inferadb_cluster", "/aws/permissions_boundary"),
+        ("inferadb_fdb_backup", "/replica/aws/permissions_boundary"),
     ] {
         assert!(of_type(changes, kind).count() >= 2, "{kind}");
         for resource in of_type(changes, kind) {

@@ -10,14 +10,15 @@
 
 mod account;
 mod adding_regions;
-mod aws_provider;
 mod bootstrap;
+mod clouds;
 mod costs;
 mod dev_environment;
 mod environment_parity;
 mod environments;
 mod fixtures;
 mod generated;
+mod hashicorp;
 mod mirror;
 mod module_tests;
 mod modules;

@@ -6,13 +6,16 @@ use acceptance_tests::terraform::workspace::Install;
 use crate::module_tests;
 use crate::tree::{Tree, directories, files, read};
 
-fn uses_aws(module: &str) -> bool {
-    read(&format!("terraform/modules/{module}/versions.tf")).contains("hashicorp/aws")
+fn uses(module: &str, provider: &str) -> bool {
+    read(&format!("terraform/modules/{module}/versions.tf")).contains(&format!("hashicorp/{provider}"))
 }
 
 async fn start(module: &str, kind: Kind) -> Tree {
-    let mut tree =
-        if uses_aws(module) { Tree::with_aws(kind, Install::Nothing).await } else { Tree::start(kind, Install::Override).await };
+    let mut tree = if uses(module, "aws") {
+        Tree::with_aws(kind, Install::Nothing).await
+    } else {
+        Tree::start(kind, Install::Override).await
+    };
     let [first, second] = tree.cidr_blocks();
     let vpc_cidr = tree.sandbox.vpc_cidr().to_string();
     tree.set("TF_VAR_cidr_block", vpc_cidr);
@@ -72,6 +75,22 @@ async fn test_example(module: &str, kind: Kind) {
     tree.assert_empty().await;
 }
 
+/// Their tests use mocks, so the real providers validate the resources but create none. The module `clouds` applies the routers.
+async fn test_google_modules(kind: Kind) {
+    let mut tree = Tree::with_aws(kind, Install::Nothing).await;
+    tree.add_provider("google", kind).await;
+    let mut modules = directories("terraform/modules");
+    modules.retain(|module| uses(module, "google"));
+    assert!(!modules.is_empty());
+    for module in modules {
+        module_tests::run(&tree, &format!("modules/{module}")).await;
+        let example = format!("modules/{module}/examples/complete");
+        tree.get(&example).await;
+        let validated = tree.run(&example, &["validate", "-no-color"]).await;
+        assert_eq!(validated.code, Some(0), "{}", validated.stderr);
+    }
+}
+
 /// Declares a test for each module.
 macro_rules! tests {
     ($test:ident, $kind:ident, $needs:literal, $($module:ident),+) => {$(
@@ -118,17 +137,27 @@ mod with_hashicorp_aws {
         dns,
         node_termination_queue,
         observability_storage,
+        oidc_provider,
         pod_role,
         state_backend,
         tailscale_subnet_router,
         workload_roles
     );
+
+    mod slow {
+        #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs Terraform, Python, hashicorp/aws and hashicorp/google"]
+        async fn with_hashicorp_google() {
+            crate::modules::test_google_modules(crate::modules::Kind::Terraform).await;
+        }
+    }
 }
 
 #[test]
 fn all_modules_are_tested() {
-    let names = directories("terraform/modules").into_iter();
-    let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses_aws(module));
+    // `test_google_modules` finds its own.
+    let names = directories("terraform/modules").into_iter().filter(|module| !uses(module, "google"));
+    let (aws, inferadb): (Vec<_>, Vec<_>) = names.partition(|module| uses(module, "aws"));
     for (existing, tested) in [(aws, with_hashicorp_aws::MODULES), (inferadb, with_inferadb::MODULES)] {
         assert_eq!(existing.iter().map(|module| module.replace('-', "_")).collect::<Vec<_>>(), tested);
     }

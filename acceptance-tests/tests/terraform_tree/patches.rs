@@ -73,11 +73,6 @@ fn talos(minor: u16) -> TalosVersion {
     TalosVersion::parse(&format!("v1.{minor}.0")).unwrap()
 }
 
-/// Generates the secrets of a cluster with Talos' library, which takes seconds.
-fn secrets(machinery: &mut Machinery) -> Json {
-    machinery.request(&json!({"op": "secrets", "contract": "v1.8"})).unwrap()["secrets"].clone()
-}
-
 /// Generates a machine config with Talos' library.
 fn machine_config(machinery: &mut Machinery, secrets: &Json, contract: u16, role: Role) -> String {
     let request = json!({
@@ -152,7 +147,7 @@ fn patches_are_valid_for_all_clusters() {
 fn provider_applies_patches_like_talos() {
     for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
-        let secrets = secrets(&mut machinery);
+        let secrets = machinery.secrets();
         for contract in TalosVersion::OLDEST_MINOR..=version.minor() {
             for role in [Role::ControlPlane, Role::Worker] {
                 let config = machine_config(&mut machinery, &secrets, contract, role);
@@ -175,7 +170,7 @@ fn provider_applies_patches_like_talos() {
 fn patches_for_older_clusters_are_refused_by_new_ones() {
     let mut machinery = Machinery::newest();
     let version = TalosVersion::parse(&machinery.version).unwrap();
-    let secrets = secrets(&mut machinery);
+    let secrets = machinery.secrets();
     let config = machine_config(&mut machinery, &secrets, 14, Role::ControlPlane);
     for patch in documented_patches().into_iter().filter(|patch| patch.path.starts_with(SINCE)) {
         let patched = machinery.patch(&config, &[&patch.text(13)]).unwrap();
@@ -188,7 +183,7 @@ fn patches_for_older_clusters_are_refused_by_new_ones() {
 #[ignore = "needs Talos' machinery"]
 fn patches_of_an_environment_can_be_combined() {
     for mut machinery in Machinery::all() {
-        let (contract, secrets) = (machinery.minor(), secrets(&mut machinery));
+        let (contract, secrets) = (machinery.minor(), machinery.secrets());
         for environment in ENVIRONMENTS {
             for role in [Role::ControlPlane, Role::Worker] {
                 let patches =

@@ -24,14 +24,14 @@ fn statements(policy: &Json) -> Vec<Json> {
 /// Asserts that a region has the documented roles, whose names start with `prefix`, and that each trusts its service account in
 /// this cluster.
 pub(crate) fn assert_documented_roles(resources: &[Json], prefix: &str) {
-    let provider = of_type(resources, "inferadb_cluster").next().unwrap()["values"]["oidc_provider_arn"].as_str().unwrap();
+    let provider = of_type(resources, "inferadb_cluster").next().unwrap()["values"]["oidc_provider_id"].as_str().unwrap();
     let subject = format!("{}:sub", provider.split_once("oidc-provider/").unwrap().1);
     let actual: BTreeMap<String, Json> = of_type(resources, "aws_iam_role")
         .map(|role| (&role["values"], statements(&role["values"]["assume_role_policy"]).remove(0)))
         .filter(|(_, trust)| trust["Principal"]["Federated"] == provider)
         .map(|(role, trust)| (role["name"].as_str().unwrap().to_owned(), trust["Condition"]["StringEquals"][&subject].clone()))
         .collect();
-    let rows = table(&read("flux/infrastructure/aws/README.md"), &["workload", "namespace", "service account"]);
+    let rows = table(&read("flux/infrastructure/shared/README.md"), &["workload", "namespace", "service account"]);
     let documented = rows.iter().map(|row| {
         let [workload, namespace, name] = [0, 1, 2].map(|column| without_backticks(&row[column]));
         (format!("{prefix}-{workload}"), json!(format!("system:serviceaccount:{namespace}:{name}")))
@@ -116,7 +116,7 @@ pub(crate) async fn assert_backup_agents_get_a_session(tree: &Tree, resources: &
             .envs(tree.sandbox.env())
             .env_remove("AWS_ACCESS_KEY_ID")
             .env_remove("AWS_SECRET_ACCESS_KEY")
-            .env("AWS_DEFAULT_REGION", setting("PROVIDER_REGION"))
+            .env("AWS_DEFAULT_REGION", setting("AWS_REGION"))
             .env("AWS_ROLE_ARN", format!("arn:aws:iam::{}:role/{name}", setting("ACCOUNT_ID")))
             .env("AWS_WEB_IDENTITY_TOKEN_FILE", &token)
             .env("FDB_BACKUP_URL", setting("FDB_BACKUP_URL"))

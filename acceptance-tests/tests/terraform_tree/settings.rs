@@ -44,7 +44,7 @@ fn on_aws(output: &Json) -> Settings {
     let mut settings: Settings = serde_json::from_value(output.clone()).unwrap();
     let Some(url) = settings["FDB_BACKUP_URL"].strip_prefix("blobstore://@") else { return settings };
     let path = url.split_once('/').unwrap().1.replace("secure_connection=0", "secure_connection=1");
-    let url = format!("blobstore://@s3.{}.amazonaws.com/{path}", settings["PROVIDER_REGION"]);
+    let url = format!("blobstore://@s3.{}.amazonaws.com/{path}", settings["AWS_REGION"]);
     settings.insert("FDB_BACKUP_URL".to_owned(), url);
     settings
 }

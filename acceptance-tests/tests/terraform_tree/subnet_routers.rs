@@ -10,12 +10,12 @@ use test_support::repository;
 use tokio::process::Command;
 
 /// Renders the user data of a new instance.
-async fn user_data() -> String {
+async fn user_data(gcp: &str) -> String {
     let workspace = Workspace::new(Tool::find(Kind::Terraform).unwrap(), Install::Nothing, Vec::new()).unwrap();
     let template = repository().join("terraform/modules/tailscale-subnet-router/start.sh.tftpl");
     let configuration = format!(
         "output \"user_data\" {{\n  value = templatefile({template:?}, {{ hostname = \"test-a\", auth_key_secret = \"test/key\", \
-         routes = \"10.10.0.0/16\", tags = \"tag:subnet-router\" }})\n}}\n",
+         routes = \"10.10.0.0/16\", tags = \"tag:subnet-router\", gcp = {gcp} }})\n}}\n",
         template = template.display().to_string()
     );
     workspace.write("main.tf", &configuration).unwrap();
@@ -40,7 +40,12 @@ fn fake_program(directory: &Path, name: &str, command: &str) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Terraform"]
 async fn router_joins_after_its_auth_key_is_created() {
-    let script = user_data().await;
+    assert_joins("null", "placement/region").await;
+    assert_joins(r#"{ aws_region = "us-east-1", role_arn = "router" }"#, "assumed router").await;
+}
+
+async fn assert_joins(gcp: &str, logged: &str) {
+    let script = user_data(gcp).await;
     let unit = here_document(&script, "UNIT");
     for expected in [
         "Restart=on-failure",
@@ -60,7 +65,8 @@ async fn router_joins_after_its_auth_key_is_created() {
         fake_program(directory.path(), name, "");
     }
     fake_program(directory.path(), "curl", "echo us-east-1");
-    fake_program(directory.path(), "aws", &format!("cat {path}/secret"));
+    let assume = format!(r#"[ -s "$AWS_WEB_IDENTITY_TOKEN_FILE" ] && echo "assumed $AWS_ROLE_ARN" >> {path}/log"#);
+    fake_program(directory.path(), "aws", &format!("{assume}\ncat {path}/secret"));
     fake_program(directory.path(), "tailscale", &format!("cp {path}/tailscale-auth-key {path}/used-key"));
     let run = async || {
         let mut shell = Command::new("bash");
@@ -78,7 +84,8 @@ async fn router_joins_after_its_auth_key_is_created() {
     assert_eq!(fs::read_to_string(directory.path().join("used-key")).unwrap(), "tskey-test\n");
     let log = fs::read_to_string(directory.path().join("log")).unwrap();
     assert_eq!(log.matches("tailscale up ").count(), 1, "{log}");
-    for argument in ["--region us-east-1", "--secret-id test/key", "--advertise-routes=10.10.0.0/16", "--hostname=test-a"] {
+    for argument in [logged, "--region us-east-1", "--secret-id test/key", "--advertise-routes=10.10.0.0/16", "--hostname=test-a"]
+    {
         assert!(log.contains(argument), "{argument}: {log}");
     }
 }

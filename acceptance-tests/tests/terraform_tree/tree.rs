@@ -13,8 +13,8 @@ use sandbox::{Sandbox, SandboxConfig};
 use serde_json::Value as Json;
 use test_support::repository;
 
-use crate::aws_provider::AwsProvider;
 use crate::fixtures;
+use crate::hashicorp::{HashicorpProvider, reattach};
 
 /// Time limit of a command. `hashicorp/aws` waits for minutes until AWS is consistent, and the machine may be busy.
 const LIMIT: Duration = Duration::from_mins(20);
@@ -118,7 +118,7 @@ impl TreeCopy {
 pub(crate) struct Tree {
     pub(crate) sandbox: Sandbox,
     copy: TreeCopy,
-    aws: Option<AwsProvider>,
+    providers: Vec<HashicorpProvider>,
 }
 
 impl Tree {
@@ -127,17 +127,21 @@ impl Tree {
         config.aws.regions = ["us-east-1", "us-west-2", "eu-west-2"].map(str::to_owned).into();
         config.aws.dns_zones = fixtures::ZONES.map(|(_, zone)| zone.to_owned()).into();
         let sandbox = Sandbox::start(config).await.unwrap();
-        let workspace = Workspace::new(Tool::find(kind).unwrap(), install, sandbox.env()).unwrap();
-        Self { sandbox, copy: TreeCopy::new(workspace), aws: None }
+        let workspace = Workspace::new(Tool::find(kind).unwrap(), install, sandbox.env_of_all_clouds()).unwrap();
+        Self { sandbox, copy: TreeCopy::new(workspace), providers: Vec::new() }
     }
 
     /// Also starts the provider `hashicorp/aws`.
     pub(crate) async fn with_aws(kind: Kind, install: Install) -> Self {
         let mut tree = Self::start(kind, install).await;
-        let aws = AwsProvider::start(&tree.sandbox).await;
-        tree.set("TF_REATTACH_PROVIDERS", aws.reattach(kind));
-        tree.aws = Some(aws);
+        tree.add_provider("aws", kind).await;
         tree
+    }
+
+    /// Starts the provider `hashicorp/NAME`.
+    pub(crate) async fn add_provider(&mut self, name: &'static str, kind: Kind) {
+        self.providers.push(HashicorpProvider::start(name, &self.sandbox).await);
+        self.copy.set("TF_REATTACH_PROVIDERS", reattach(&self.providers, kind));
     }
 
     /// Runs a Python script with `boto3` in the sandbox, and returns its output.

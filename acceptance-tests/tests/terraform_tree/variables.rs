@@ -19,8 +19,18 @@ async fn only_variables(environment: &str) -> (TreeCopy, &'static str) {
     let path = tree.path().join("terraform").join(directory);
     fs::create_dir(&path).unwrap();
     for file in files(&format!("terraform/environments/{environment}")) {
-        if ["variables.tf", "regions.tf", "environment.tf", "drill.tf", "size.tf", "terraform.tfvars", "drill.tfvars"]
-            .contains(&file.as_str())
+        if [
+            "variables.tf",
+            "regions.tf",
+            "environment.tf",
+            "drill.tf",
+            "size.tf",
+            "clouds.tf",
+            "gcp.tf",
+            "terraform.tfvars",
+            "drill.tfvars",
+        ]
+        .contains(&file.as_str())
         {
             fs::copy(repository().join(format!("terraform/environments/{environment}/{file}")), path.join(file)).unwrap();
         }
@@ -90,7 +100,7 @@ async fn a_drill_only_adds_a_region() {
         "output \"dns\" {\n  value = { for name in keys(local.regions) : name => local.region_values[name].has_dns_record }\n}\n";
     let folder = tree.path().join("terraform").join(directory);
     fs::write(folder.join("outputs.tf"), output).unwrap();
-    let london = r#"{ name = "lon1" }, module.sfo1.region"#;
+    let london = r#"merge(module.sfo1.region, { name = "lon1" }), module.sfo1.region"#;
     tree.replace(&format!("terraform/{directory}/regions.tf"), &[("module.sfo1.region", london)]);
     let regions = |second: &str| {
         let nyc1 = r#"nyc1={cidr_block="10.30.0.0/16",pod_cidr="10.130.0.0/16",service_cidr="10.230.0.0/16",failover="PRIMARY"}"#;
@@ -132,4 +142,40 @@ async fn terraform_and_the_plugin_agree_on_each_size() {
     }
     tree.plan(directory, &["-var=size=tiny"]).await.fails().says(&["one of: standard, small."]);
     assert!(values.set(&environment, "size", json!("tiny")).unwrap_err().contains("one of: standard, small."));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Terraform"]
+async fn adapts_the_values_to_each_cloud_as_the_plugin_does() {
+    let (tree, directory) = only_variables("production").await;
+    tree.replace(&format!("terraform/{directory}/regions.tf"), &[("nyc1/aws", "nyc1/digitalocean"), ("sfo1/aws", "sfo1/gcp")]);
+    tree.get(directory).await;
+    let refused = tree.plan(directory, &[]).await.fails().report();
+    for message in
+        ["Set `gcp_project`", "`gcp.tf` is the placeholder", "TF_VAR_digitalocean_controller_token", "Terraform connects from"]
+    {
+        assert!(refused.contains(message), "{message}: {refused}");
+    }
+
+    let folder = tree.path().join("terraform").join(directory);
+    fs::write(folder.join("gcp.tf"), "locals { has_google_provider = true }").unwrap();
+    fs::write(folder.join("outputs.tf"), r#"output "all" { value = [local.nodes, local.fdb_redundancy_modes] }"#).unwrap();
+    fs::write(folder.join(fixtures::FILE), fixtures::values("inferadb.com")).unwrap();
+    tree.apply(
+        directory,
+        &["-var=gcp_project=example", "-var=digitalocean_team=team", "-var=digitalocean_controller_token=token"],
+    )
+    .await
+    .succeeds();
+    let (output, environment) = (tree.output(directory, "all").await, Environment::open(repository(), "production").unwrap());
+    assert_eq!(output[1], json!({ "nyc1": "triple", "sfo1": "three_data_hall" }));
+    for (region, cloud) in [("nyc1", "digitalocean"), ("sfo1", "gcp")] {
+        let (nodes, expected) = (&output[0][region], environment.pools(&Values::default(), cloud));
+        for pool in nodes["worker_pools"].as_object().unwrap().values().chain([&nodes["control_plane"]]) {
+            let sizes = ["min", "max"].map(|limit| pool["autoscaling"][limit].as_f64().or(pool["count"].as_f64()));
+            let mut same_type = expected.iter().filter(|it| pool["machine_type"] == it.machine_type);
+            let is_spot = pool["spot"].is_object();
+            assert!(same_type.any(|it| sizes == if is_spot { it.spot } else { it.on_demand }.map(Some)), "{pool}: {expected:?}");
+        }
+    }
 }

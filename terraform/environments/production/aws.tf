@@ -1,4 +1,5 @@
 # AWS resources for the workloads: IAM roles, buckets for logs, traces and metrics, Tailscale routers and a budget.
+# Regions on other clouds have their roles and buckets here too (ADR 0089).
 # terraform/accounts creates the DNS zone, the bucket for the state and the permissions boundary.
 
 provider "aws" {
@@ -23,6 +24,34 @@ locals {
     var.permissions_boundary,
     "arn:${data.aws_partition.this.partition}:iam::${data.aws_caller_identity.this.account_id}:policy/inferadb-${local.environment}-boundary",
   )
+
+  aws_regions   = { for name, region in local.regions : name => region if region.provider_type == "aws" }
+  other_regions = { for name, region in local.regions : name => region if region.provider_type != "aws" }
+
+  # Without `bucket_prefix`: the permissions boundary must not let a pod write to these.
+  issuer_buckets = {
+    for name in keys(local.other_regions) : name => "inferadb-oidc-${data.aws_caller_identity.this.account_id}-${local.environment}-${name}"
+    if local.region_values[name].oidc_issuer_url == null
+  }
+  issuer_urls = merge(
+    { for name, region in local.region_values : name => region.oidc_issuer_url },
+    { for name, bucket in local.issuer_buckets : name => "https://${bucket}.s3.${local.regions[name].aws_region}.amazonaws.com" },
+  )
+  oidc_provider_arns = merge(
+    { for name, stack in module.stack : name => stack.oidc_provider_id },
+    { for name, oidc in module.oidc_provider : name => oidc.arn },
+  )
+}
+
+# A cluster on AWS creates its own.
+module "oidc_provider" {
+  source   = "../../modules/oidc-provider"
+  for_each = local.other_regions
+
+  url             = local.issuer_urls[each.key]
+  documents       = module.stack[each.key].oidc_documents
+  bucket          = lookup(local.issuer_buckets, each.key, null)
+  provider_region = each.value.aws_region
 }
 
 module "workload_roles" {
@@ -31,11 +60,13 @@ module "workload_roles" {
 
   environment          = local.environment
   region               = each.key
-  provider_region      = each.value.provider_region
+  provider_region      = each.value.aws_region
   cluster_name         = "${local.cluster_prefix}-${each.key}"
-  oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
+  oidc_provider_arn    = local.oidc_provider_arns[each.key]
   permissions_boundary = local.permissions_boundary
 
+  volumes              = each.value.provider_type == "aws"
+  autoscaling          = each.value.provider_type == "aws"
   dns_zone             = var.dns_zone
   backup_bucket        = module.stack[each.key].backup_bucket
   etcd_snapshot_bucket = try(var.etcd_snapshots.bucket, null)
@@ -46,13 +77,13 @@ module "workload_roles" {
 
 module "node_termination_queue" {
   source   = "../../modules/node-termination-queue"
-  for_each = local.regions
+  for_each = local.aws_regions
 
   environment          = local.environment
   region               = each.key
-  provider_region      = each.value.provider_region
+  provider_region      = each.value.aws_region
   cluster_name         = "${local.cluster_prefix}-${each.key}"
-  oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
+  oidc_provider_arn    = local.oidc_provider_arns[each.key]
   permissions_boundary = local.permissions_boundary
 }
 
@@ -62,11 +93,11 @@ module "observability" {
 
   environment     = local.environment
   region          = each.key
-  provider_region = each.value.provider_region
+  provider_region = each.value.aws_region
   bucket_prefix   = var.bucket_prefix
   force_destroy   = local.region_values[each.key].force_destroy
 
-  oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
+  oidc_provider_arn    = local.oidc_provider_arns[each.key]
   permissions_boundary = local.permissions_boundary
 
   stores = {
@@ -80,10 +111,10 @@ module "observability" {
 # tunnel.
 module "tailscale" {
   source   = "../../modules/tailscale-subnet-router"
-  for_each = var.tailscale == null ? {} : local.regions
+  for_each = var.tailscale == null ? {} : local.aws_regions
 
   name                 = "${local.environment}-${each.key}"
-  provider_region      = each.value.provider_region
+  provider_region      = each.value.aws_region
   network_id           = module.region[each.key].network_id
   subnet_ids           = { for zone in slice(each.value.zones, 0, 2) : zone => module.region[each.key].subnet_ids[zone] }
   public               = false
@@ -98,7 +129,7 @@ module "cost_alerts" {
   source = "../../modules/cost-alerts"
 
   environment   = local.environment
-  monthly_limit = local.size.monthly_limit
+  monthly_limit = local.monthly_limits.aws
   emails        = var.costs.emails
   urgent_emails = var.costs.urgent_emails
 }

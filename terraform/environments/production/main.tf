@@ -7,18 +7,27 @@ locals {
   # One name for all regions. It points to the secondary while the primary is unhealthy.
   dns = {
     for name, region in local.region_values : name => {
-      zone         = var.dns_zone
-      record       = var.dns_record
-      failover     = region.failover
-      health_check = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
+      provider_type = "aws"
+      zone          = var.dns_zone
+      record        = var.dns_record
+      failover      = region.failover
+      health_check  = { path = "/healthz", failure_threshold = 3, request_interval = 10 }
     }
   }
 }
 
 provider "inferadb" {
   environment         = local.environment
-  allowed_account_ids = var.allowed_account_ids
+  allowed_account_ids = var.allowed_account_ids == null ? null : concat(var.allowed_account_ids, var.gcp_project[*], var.digitalocean_team[*])
   default_tags        = { project = "inferadb" }
+
+  dynamic "gcp" {
+    for_each = var.gcp_project[*]
+
+    content {
+      project = gcp.value
+    }
+  }
 }
 
 # Not inside `stack`: the subnet routers need the network, and the cluster needs the routers.
@@ -31,9 +40,9 @@ module "region" {
   provider_region        = each.value.provider_region
   zones                  = each.value.zones
   cidr_block             = local.region_values[each.key].cidr_block
-  topology               = "private"
-  single_nat_gateway     = var.single_nat_gateway
-  public_ingress         = true
+  topology               = local.has[each.key].private ? "private" : null
+  single_nat_gateway     = each.value.provider_type == "aws" ? var.single_nat_gateway : null
+  public_ingress         = local.has[each.key].private ? true : null
   ingress_proxy_protocol = true # the gateway admits and limits clients by their address
   dns                    = local.region_values[each.key].has_dns_record ? local.dns[each.key] : null
 }
@@ -61,24 +70,28 @@ module "stack" {
   dns          = local.dns[each.key]
 
   existing_region = module.region[each.key]
-  wait_for        = lookup(module.tailscale, each.key, null)
+  wait_for        = lookup(merge(module.tailscale, local.gcp_routers), each.key, null)
 
   # Connections through the subnet routers come from the network itself.
-  public_endpoint              = var.public_endpoint
+  public_endpoint              = local.has[each.key].private ? var.public_endpoint : null
   kubernetes_api_allowed_cidrs = concat(var.kubernetes_api_allowed_cidrs, [local.region_values[each.key].cidr_block])
   talos_api_allowed_cidrs      = concat(var.talos_api_allowed_cidrs, [local.region_values[each.key].cidr_block])
 
-  cloud_integration    = true
-  oidc_issuer_url      = local.region_values[each.key].oidc_issuer_url
-  permissions_boundary = local.permissions_boundary
-  delete_volumes       = local.region_values[each.key].force_destroy
+  cloud_integration = true
+  oidc_issuer_url   = local.issuer_urls[each.key]
+  delete_volumes    = local.region_values[each.key].force_destroy
 
-  control_plane       = var.control_plane
-  worker_pools        = local.worker_pools
-  fdb_redundancy_mode = local.size.fdb_redundancy_mode
+  aws_account_id                = data.aws_caller_identity.this.account_id
+  aws                           = each.value.provider_type == "aws" ? { permissions_boundary = local.permissions_boundary } : null
+  digitalocean_controller_token = each.value.provider_type == "digitalocean" ? var.digitalocean_controller_token : null
+
+  control_plane       = local.nodes[each.key].control_plane
+  worker_pools        = local.nodes[each.key].worker_pools
+  fdb_redundancy_mode = local.fdb_redundancy_modes[each.key]
   backup = var.backup == null ? null : merge(var.backup, {
-    bucket_prefix = var.bucket_prefix
-    force_destroy = var.backup.force_destroy || local.region_values[each.key].force_destroy
+    bucket_prefix        = var.bucket_prefix
+    permissions_boundary = local.permissions_boundary
+    force_destroy        = var.backup.force_destroy || local.region_values[each.key].force_destroy
   })
 
   etcd_snapshots = var.etcd_snapshots

@@ -25,14 +25,14 @@ output "roles" {
     for name, roles in module.workload_roles : name => merge(
       roles.arns,
       module.observability[name].role_arns,
-      { node-termination-handler = module.node_termination_queue[name].role_arn },
+      { for key, queue in module.node_termination_queue : "node-termination-handler" => queue.role_arn if key == name },
     )
   }
 }
 
 output "oidc_provider_arn" {
   description = "ARN of the cluster's OIDC provider by region, for the module `pod-role`."
-  value       = { for name, stack in module.stack : name => stack.oidc_provider_arn }
+  value       = local.oidc_provider_arns
 }
 
 output "oidc_issuer_url" {

@@ -1,4 +1,4 @@
-# Available regions. `var.regions` selects those to create.
+# Available regions. `var.regions` selects those to create. The last part of a `source` is the region's cloud.
 
 module "nyc1" {
   source = "../../regions/nyc1/aws"

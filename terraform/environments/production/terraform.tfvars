@@ -28,6 +28,12 @@ worker_pools = {
   }
 }
 
+# For regions on other clouds, with the same memory: docs/choosing-clouds.md
+machine_types = {
+  gcp          = { control_plane = "e2-standard-2", general = "e2-standard-4", database = "n2-highmem-2", stateless = "e2-standard-4" }
+  digitalocean = { control_plane = "s-4vcpu-8gb", general = "s-4vcpu-16gb-amd", database = "m-2vcpu-16gb", stateless = "s-4vcpu-16gb-amd" }
+}
+
 fdb_redundancy_mode = "three_data_hall"
 backup              = { noncurrent_days = 7 }
 

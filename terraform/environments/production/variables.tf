@@ -87,7 +87,7 @@ variable "allowed_client_cidrs" {
 }
 
 variable "single_nat_gateway" {
-  description = "Whether each region has one NAT gateway instead of one in each zone. This costs less, but no node reaches the internet while that zone has an outage."
+  description = "Whether each region on AWS has one NAT gateway instead of one in each zone. This costs less, but no node reaches the internet while that zone has an outage."
   type        = bool
 }
 
@@ -110,8 +110,8 @@ variable "kubernetes_api_allowed_cidrs" {
   }
 
   validation {
-    condition     = length(var.kubernetes_api_allowed_cidrs) > 0 || (var.tailscale != null && !var.public_endpoint)
-    error_message = "With `public_endpoint` or without `tailscale`, `kubernetes_api_allowed_cidrs` must contain the CIDR block that Terraform connects from."
+    condition     = length(var.kubernetes_api_allowed_cidrs) > 0 || (var.tailscale != null && !var.public_endpoint && alltrue(values(local.has)[*].private))
+    error_message = "With `public_endpoint`, on DigitalOcean or without `tailscale`, `kubernetes_api_allowed_cidrs` must contain the CIDR block that Terraform connects from."
   }
 }
 
@@ -127,8 +127,8 @@ variable "talos_api_allowed_cidrs" {
   }
 
   validation {
-    condition     = length(var.talos_api_allowed_cidrs) > 0 || (var.tailscale != null && !var.public_endpoint)
-    error_message = "With `public_endpoint` or without `tailscale`, `talos_api_allowed_cidrs` must contain the CIDR block that Terraform connects from."
+    condition     = length(var.talos_api_allowed_cidrs) > 0 || (var.tailscale != null && !var.public_endpoint && alltrue(values(local.has)[*].private))
+    error_message = "With `public_endpoint`, on DigitalOcean or without `tailscale`, `talos_api_allowed_cidrs` must contain the CIDR block that Terraform connects from."
   }
 }
 
@@ -295,4 +295,58 @@ variable "costs" {
     emails        = list(string)
     urgent_emails = optional(list(string), [])
   })
+}
+
+variable "machine_types" {
+  description = "Machine types by cloud, and by `control_plane` or the name of a pool. They replace `machine_type` in the regions of that cloud."
+  type        = map(map(string))
+  default     = {}
+  nullable    = false
+}
+
+variable "gcp_project" {
+  description = "ID of the project with the regions on Google Cloud."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.gcp_project != null || !contains(local.clouds, "gcp")
+    error_message = "A region is on Google Cloud. Set `gcp_project`, as docs/choosing-clouds.md describes."
+  }
+}
+
+# The placeholder of gcp.tf does not use it.
+# tflint-ignore: terraform_unused_declarations
+variable "gcp_billing_account" {
+  description = "ID of the billing account of `gcp_project`, or `null` for no budget on Google Cloud."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = local.has_google_provider || (var.gcp_billing_account == null && !contains(local.clouds, "gcp"))
+    error_message = "`gcp.tf` is the placeholder. If a region is on Google Cloud, run `flux inferadb init ${local.environment}`. Otherwise, remove `gcp_billing_account`."
+  }
+}
+
+variable "digitalocean_team" {
+  description = "UUID of the team with the regions on DigitalOcean. With the token of another team, Terraform stops without any changes."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.digitalocean_team != null || !contains(local.clouds, "digitalocean")
+    error_message = "A region is on DigitalOcean. Set `digitalocean_team`, as docs/choosing-clouds.md describes."
+  }
+}
+
+variable "digitalocean_controller_token" {
+  description = "API token for the cloud controller manager and the volume driver on DigitalOcean. The state and the clusters contain it, so do not use Terraform's own."
+  type        = string
+  default     = null
+  sensitive   = true
+
+  validation {
+    condition     = var.digitalocean_controller_token != null || !contains(local.clouds, "digitalocean")
+    error_message = "A region is on DigitalOcean. Set `TF_VAR_digitalocean_controller_token` in your shell, as docs/choosing-clouds.md describes."
+  }
 }

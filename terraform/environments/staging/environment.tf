@@ -1,4 +1,4 @@
-# Names of the environment. Besides this file, staging and production only differ in backend.tf, regions.tf and *.tfvars.
+# Names of the environment. Staging and production also differ in backend.tf, gcp.tf, regions.tf and *.tfvars.
 
 locals {
   environment    = "staging"

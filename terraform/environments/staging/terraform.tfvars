@@ -28,6 +28,12 @@ worker_pools = {
   }
 }
 
+# For regions on other clouds, with the same memory: docs/choosing-clouds.md
+machine_types = {
+  gcp          = { control_plane = "e2-medium", general = "e2-standard-4", database = "n2-highmem-2", stateless = "e2-standard-4" }
+  digitalocean = { control_plane = "s-2vcpu-4gb", general = "s-4vcpu-16gb-amd", database = "m-2vcpu-16gb", stateless = "s-4vcpu-16gb-amd" }
+}
+
 fdb_redundancy_mode = "double"
 backup              = { noncurrent_days = 7 }
 

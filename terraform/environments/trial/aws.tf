@@ -32,7 +32,7 @@ module "workload_roles" {
   region               = each.key
   provider_region      = each.value.provider_region
   cluster_name         = "${local.cluster_prefix}-${each.key}"
-  oidc_provider_arn    = module.stack[each.key].oidc_provider_arn
+  oidc_provider_arn    = module.stack[each.key].oidc_provider_id
   permissions_boundary = local.permissions_boundary
 
   dns_zone    = null

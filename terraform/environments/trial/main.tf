@@ -29,10 +29,10 @@ module "stack" {
   kubernetes_api_allowed_cidrs = coalescelist(var.kubernetes_api_allowed_cidrs, var.allowed_client_cidrs)
   talos_api_allowed_cidrs      = coalescelist(var.talos_api_allowed_cidrs, var.allowed_client_cidrs)
 
-  cloud_integration    = true
-  oidc_issuer_url      = var.regions[each.key].oidc_issuer_url
-  permissions_boundary = local.permissions_boundary
-  delete_volumes       = true
+  cloud_integration = true
+  oidc_issuer_url   = var.regions[each.key].oidc_issuer_url
+  aws               = { permissions_boundary = local.permissions_boundary }
+  delete_volumes    = true
 
   control_plane       = var.control_plane
   worker_pools        = var.worker_pools

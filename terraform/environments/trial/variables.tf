@@ -20,6 +20,11 @@ variable "regions" {
     condition     = length(var.regions) == 1 && alltrue([for name in keys(var.regions) : contains(keys(local.known_regions), name)])
     error_message = "A trial has one region. Choose one of ${join(", ", keys(local.known_regions))}, or use staging for more."
   }
+
+  validation {
+    condition     = alltrue([for name in keys(var.regions) : try(local.known_regions[name].provider_type == "aws", true)])
+    error_message = "A trial runs on AWS. Use the region's module `aws` in `regions.tf`, or use staging for another cloud."
+  }
 }
 
 variable "allowed_client_cidrs" {

@@ -4,8 +4,9 @@ locals {
 }
 
 resource "inferadb_fdb_backup" "this" {
-  name      = coalesce(var.name, "${var.bucket_prefix}-${local.region[0]}-${local.region[3]}-fdb-backup")
-  region_id = var.region_id
+  name         = coalesce(var.name, "${var.bucket_prefix}-${local.region[0]}-${local.region[3]}-fdb-backup")
+  region_id    = var.region_id
+  cloud_region = var.cloud_region
 
   noncurrent_days       = var.noncurrent_days
   abort_incomplete_days = var.abort_incomplete_days
@@ -20,9 +21,16 @@ resource "inferadb_fdb_backup" "this" {
     for_each = var.replica[*]
 
     content {
-      provider_region      = replica.value.provider_region
-      name                 = replica.value.name
-      permissions_boundary = replica.value.permissions_boundary
+      provider_region = replica.value.provider_region
+      name            = replica.value.name
+
+      dynamic "aws" {
+        for_each = replica.value.permissions_boundary[*]
+
+        content {
+          permissions_boundary = aws.value
+        }
+      }
     }
   }
 

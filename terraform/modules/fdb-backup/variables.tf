@@ -34,6 +34,12 @@ variable "region_id" {
   }
 }
 
+variable "cloud_region" {
+  description = "Cloud and cloud region of the bucket, such as `aws/us-west-2`. Defaults to those of the region."
+  type        = string
+  default     = null
+}
+
 ################################################################################
 # Retention
 ################################################################################
@@ -97,7 +103,7 @@ variable "replica" {
   default = null
 
   validation {
-    condition     = var.replica == null || try(!contains(slice(split("/", var.region_id), 2, 4), var.replica.provider_region), true)
+    condition     = var.replica == null || try(!contains(var.cloud_region == null ? slice(split("/", var.region_id), 2, 4) : split("/", var.cloud_region), var.replica.provider_region), true)
     error_message = "`replica.provider_region` must not be the bucket's own region."
   }
 

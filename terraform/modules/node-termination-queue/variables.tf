@@ -39,7 +39,7 @@ variable "cluster_name" {
 }
 
 variable "oidc_provider_arn" {
-  description = "`oidc_provider_arn` of the `inferadb_cluster` that the pods run in."
+  description = "ARN of the OIDC provider of the pods' cluster: its `oidc_provider_id` on AWS, otherwise the output `arn` of the module `oidc-provider`."
   type        = string
 
   validation {

@@ -26,9 +26,10 @@ resource "inferadb_region" "this" {
     for_each = var.dns[*]
 
     content {
-      zone     = dns.value.zone
-      record   = dns.value.record
-      failover = dns.value.failover
+      provider_type = dns.value.provider_type
+      zone          = dns.value.zone
+      record        = dns.value.record
+      failover      = dns.value.failover
 
       dynamic "health_check" {
         for_each = dns.value.health_check[*]

@@ -13,7 +13,7 @@ variable "name" {
 }
 
 variable "provider_type" {
-  description = "Cloud: `aws`, `digitalocean` or `docker`."
+  description = "Cloud: `aws`, `digitalocean`, `docker` or `gcp`."
   type        = string
   default     = "aws"
 }
@@ -100,7 +100,7 @@ variable "ingress_allowed_cidrs" {
 }
 
 variable "ingress_proxy_protocol" {
-  description = "Whether the ingress load balancer sends the address of each client with the PROXY protocol, version 2. The ingress controller must accept it first. Defaults to `false`. Not supported on `docker`."
+  description = "Whether the ingress load balancer sends the address of each client with the PROXY protocol. The ingress controller must accept it first. Defaults to `false`. Not supported on `docker`."
   type        = bool
   default     = null
 }
@@ -121,11 +121,12 @@ variable "ports" {
 ################################################################################
 
 variable "dns" {
-  description = "DNS record for the ingress load balancer in the existing zone `zone`. For failover between two regions, give both the same record and set `failover` to `PRIMARY` and `SECONDARY`. The primary needs a `health_check`."
+  description = "DNS record for the ingress load balancer in the existing zone `zone`. `provider_type` is the cloud of the zone, and defaults to the region's. For failover between two regions, give both the same record and set `failover` to `PRIMARY` and `SECONDARY`. The primary needs a `health_check`."
   type = object({
-    zone     = string
-    record   = optional(string, "")
-    failover = optional(string)
+    provider_type = optional(string)
+    zone          = string
+    record        = optional(string, "")
+    failover      = optional(string)
     health_check = optional(object({
       path              = optional(string, "/healthz")
       failure_threshold = optional(number, 3)

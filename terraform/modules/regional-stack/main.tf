@@ -27,6 +27,11 @@ moved {
 
 locals {
   region = concat(module.region, [var.existing_region])[0]
+
+  is_on_aws  = var.region.provider_type == "aws"
+  aws_region = local.is_on_aws ? var.region.provider_region : var.region.aws_region
+  # Null is the region's own cloud.
+  bucket_region = local.is_on_aws || local.aws_region == null ? null : "aws/${local.aws_region}"
 }
 
 module "cluster" {
@@ -53,15 +58,14 @@ module "cluster" {
 
   worker_pools = var.worker_pools
 
-  cloud_integration              = var.cloud_integration
-  oidc_issuer_url                = var.oidc_issuer_url
-  delete_volumes                 = var.delete_volumes
-  ecr_credentials                = var.ecr_credentials
-  permissions_boundary           = var.permissions_boundary
-  control_plane_instance_profile = var.control_plane_instance_profile
-  worker_instance_profile        = var.worker_instance_profile
-  autoscaling_role_arn           = var.autoscaling_role_arn
-  disk_kms_key_arn               = var.disk_kms_key_arn
+  cloud_integration    = var.cloud_integration
+  oidc_issuer_url      = var.oidc_issuer_url
+  delete_volumes       = var.delete_volumes
+  registry_credentials = var.registry_credentials
+
+  aws                           = var.aws
+  gcp                           = var.gcp
+  digitalocean_controller_token = var.digitalocean_controller_token
 
   pod_cidr     = var.pod_cidr
   service_cidr = var.service_cidr
@@ -74,8 +78,8 @@ module "cluster" {
   deletion_protection          = var.deletion_protection
   tags                         = var.tags
 
-  etcd_snapshots = var.etcd_snapshots
-  restore_from   = var.restore_from
+  etcd_snapshots = one([for store in var.etcd_snapshots[*] : merge(store, { cloud_region = local.bucket_region })])
+  restore_from   = one([for store in var.restore_from[*] : merge(store, { cloud_region = local.bucket_region })])
 
   node_generations = var.node_generations
   ca_generation    = var.ca_generation
@@ -88,6 +92,7 @@ module "backup" {
   name                  = var.backup.name
   bucket_prefix         = var.backup.bucket_prefix
   region_id             = local.region.id
+  cloud_region          = local.bucket_region
   noncurrent_days       = var.backup.noncurrent_days
   abort_incomplete_days = var.backup.abort_incomplete_days
   archive_after_days    = var.backup.archive_after_days
@@ -99,7 +104,7 @@ module "backup" {
   replica = var.region.backup_replica_region == null || !var.backup.replicate ? null : {
     provider_region      = var.region.backup_replica_region
     name                 = var.backup.replica_name
-    permissions_boundary = var.permissions_boundary
+    permissions_boundary = var.backup.permissions_boundary
   }
 }
 
@@ -120,5 +125,20 @@ locals {
     "FDB_VOLUME_SIZE",
     "SECRET_STORE",
     "TLS_ISSUER",
+  ]
+}
+
+locals {
+  # Google's instance groups have no limits, so the cluster autoscaler gets those of each zone as flags.
+  autoscaled_zones = {
+    for name, pool in var.worker_pools : name => try(length(pool.zones), length(var.region.zones))
+    if var.region.provider_type == "gcp" && pool.autoscaling != null
+  }
+  autoscaling_groups = [
+    for name, zones in local.autoscaled_zones : {
+      name    = "${var.environment}-${var.region.name}-${var.cluster_name}-${name}--"
+      minSize = ceil(var.worker_pools[name].autoscaling.min / zones)
+      maxSize = max(1, ceil(var.worker_pools[name].autoscaling.min / zones), floor(var.worker_pools[name].autoscaling.max / zones))
+    }
   ]
 }

@@ -53,9 +53,9 @@ output "cloud_cluster_id" {
   value       = module.cluster.cloud_cluster_id
 }
 
-output "oidc_provider_arn" {
-  description = "ARN of the cluster's OIDC provider, for the module `pod-role`, or `null` without `cloud_integration`."
-  value       = module.cluster.oidc_provider_arn
+output "oidc_provider_id" {
+  description = "ID of the cluster's OIDC provider in its own cloud, or `null` if it has none. On AWS, it is the ARN for the module `pod-role`."
+  value       = module.cluster.oidc_provider_id
 }
 
 output "oidc_issuer_url" {
@@ -93,8 +93,11 @@ output "cluster_settings" {
       ACTIVE_REGION_DNS    = cidrhost(try(var.active_region.service_cidr, var.service_cidr), 10) # Talos' address for CoreDNS
       ENVIRONMENT          = var.environment
       REGION               = var.region.name
-      ACCOUNT_ID           = var.region.provider_type == "aws" ? local.region.account_id : ""
+      ACCOUNT_ID           = local.is_on_aws ? local.region.account_id : var.aws_account_id
+      AWS_REGION           = local.aws_region == null ? "" : local.aws_region
+      PROVIDER_TYPE        = var.region.provider_type
       PROVIDER_REGION      = var.region.provider_region
+      AUTOSCALING_GROUPS   = jsonencode(local.autoscaling_groups)
       POD_CIDR             = var.pod_cidr
       DNS_ZONE             = try(var.dns.zone, "localhost")
       DNS_RECORD           = try(var.dns.record, "api")
@@ -102,6 +105,7 @@ output "cluster_settings" {
       IMAGE_REPOSITORY     = var.image_repository
       FDB_REDUNDANCY_MODE  = var.fdb_redundancy_mode
       FDB_NODES            = tostring(try(var.worker_pools.database.count, 1))
+      FDB_NODES_AVAILABLE  = tostring(try(var.worker_pools.database.count - 1, 0))
       FDB_BACKUP_BUCKET    = var.backup == null ? "" : one(module.backup[*].bucket)
       FDB_BACKUP_URL       = var.backup == null ? "" : one(module.backup[*].url)
     },

@@ -8,12 +8,13 @@ variable "environment" {
 }
 
 variable "region" {
-  description = "Region: the output `region` of a directory in `terraform/regions`. `backup_replica_region` is the region of the backup replica, or `null` for none."
+  description = "Region: the output `region` of a directory in `terraform/regions`. With `aws_region`, a region on another cloud has its backups and snapshots in S3. `backup_replica_region` is the region of the backup replica, or `null` for none."
   type = object({
     name                  = string
     provider_type         = string
     provider_region       = string
     zones                 = list(string)
+    aws_region            = optional(string)
     backup_replica_region = optional(string)
   })
 }
@@ -84,9 +85,10 @@ variable "service_cidr" {
 variable "dns" {
   description = "DNS record for the ingress load balancer. See the module `region`."
   type = object({
-    zone     = string
-    record   = optional(string, "")
-    failover = optional(string)
+    provider_type = optional(string)
+    zone          = string
+    record        = optional(string, "")
+    failover      = optional(string)
     health_check = optional(object({
       path              = optional(string, "/healthz")
       failure_threshold = optional(number, 3)
@@ -167,12 +169,6 @@ variable "control_plane" {
     zones        = optional(list(string))
   })
   default = {}
-}
-
-variable "disk_kms_key_arn" {
-  description = "ARN of a KMS key in the cluster's cloud region that encrypts the root disks of new nodes. Defaults to the account's default key for EBS."
-  type        = string
-  default     = null
 }
 
 variable "worker_pools" {
@@ -286,13 +282,13 @@ variable "control_plane_patches" {
 ################################################################################
 
 variable "cloud_integration" {
-  description = "Whether the cluster can use AWS: load balancers, volumes and IAM roles for pods. Defaults to `true` for new clusters on AWS. Not supported on Docker."
+  description = "Whether the cluster has a cloud controller manager, and an issuer of tokens for pods. Defaults to the provider's choice. Not supported on Docker."
   type        = bool
   default     = null
 }
 
 variable "oidc_issuer_url" {
-  description = "URL of the issuer of service-account tokens, where you publish the output `oidc_documents`. Defaults to a public bucket that the provider creates."
+  description = "URL of the issuer of service-account tokens, where you publish the output `oidc_documents`. On AWS, it defaults to a public bucket that the provider creates."
   type        = string
   default     = null
 }
@@ -303,34 +299,39 @@ variable "delete_volumes" {
   default     = null
 }
 
-variable "ecr_credentials" {
-  description = "Whether kubelets pull images from ECR with the role of their node. Defaults to the provider's choice."
+variable "registry_credentials" {
+  description = "Whether kubelets pull images from the cloud's registry with the identity of their node. Defaults to the provider's choice."
   type        = bool
   default     = null
 }
 
-variable "permissions_boundary" {
-  description = "ARN of the policy that limits the permissions of the roles of nodes and of backup replication."
-  type        = string
-  default     = null
+variable "aws" {
+  description = "Settings of a cluster on AWS: the block `aws` of `inferadb_cluster`."
+  type = object({
+    permissions_boundary           = optional(string)
+    control_plane_instance_profile = optional(string)
+    worker_instance_profile        = optional(string)
+    autoscaling_role_arn           = optional(string)
+    disk_kms_key_arn               = optional(string)
+  })
+  default = null
 }
 
-variable "control_plane_instance_profile" {
-  description = "Name of an existing instance profile for the control-plane nodes. Defaults to one that the provider creates."
-  type        = string
-  default     = null
+variable "gcp" {
+  description = "Settings of a cluster on Google Cloud: the block `gcp` of `inferadb_cluster`."
+  type = object({
+    control_plane_service_account = optional(string)
+    worker_service_account        = optional(string)
+    disk_kms_key_name             = optional(string)
+  })
+  default = null
 }
 
-variable "worker_instance_profile" {
-  description = "Name of an existing instance profile for the workers. Defaults to one that the provider creates."
+variable "digitalocean_controller_token" {
+  description = "API token for the cloud controller manager and the volume driver of a cluster on DigitalOcean. `cloud_integration` needs it there."
   type        = string
   default     = null
-}
-
-variable "autoscaling_role_arn" {
-  description = "ARN of the service-linked role with which Auto Scaling launches nodes. Defaults to the account's `AWSServiceRoleForAutoScaling`."
-  type        = string
-  default     = null
+  sensitive   = true
 }
 
 ################################################################################
@@ -338,7 +339,7 @@ variable "autoscaling_role_arn" {
 ################################################################################
 
 variable "backup" {
-  description = "Bucket for FoundationDB backups, or `null` for none. See the module `fdb-backup`. `name` defaults to `PREFIX-ENVIRONMENT-REGION-fdb-backup`. Unless `replicate` is `false`, backups are replicated to the region's `backup_replica_region`."
+  description = "Bucket for FoundationDB backups, or `null` for none. See the module `fdb-backup`. `name` defaults to `PREFIX-ENVIRONMENT-REGION-fdb-backup`. Unless `replicate` is `false`, backups are replicated to the region's `backup_replica_region`, by a role with `permissions_boundary`."
   type = object({
     name                  = optional(string)
     bucket_prefix         = optional(string, "inferadb")
@@ -347,6 +348,7 @@ variable "backup" {
     archive_after_days    = optional(number)
     retention_days        = optional(number)
     replicate             = optional(bool, true)
+    permissions_boundary  = optional(string)
     replica_name          = optional(string)
     force_destroy         = optional(bool, false)
   })
@@ -405,6 +407,13 @@ variable "allowed_client_cidrs" {
     condition     = var.allowed_client_cidrs == null ? true : length(var.allowed_client_cidrs) > 0 && alltrue([for block in var.allowed_client_cidrs : can(cidrnetmask(block))])
     error_message = "`allowed_client_cidrs` must contain at least one IPv4 CIDR block, such as `203.0.113.7/32`, and nothing else."
   }
+}
+
+variable "aws_account_id" {
+  description = "AWS account with the IAM roles for the pods of a region on another cloud. It only affects `cluster_settings`."
+  type        = string
+  default     = ""
+  nullable    = false
 }
 
 variable "image_repository" {

@@ -105,6 +105,7 @@ resource "aws_instance" "this" {
     auth_key_secret = var.auth_key_secret
     routes          = join(",", var.routes)
     tags            = join(",", var.advertised_tags)
+    gcp             = null
   })
 
   tags = merge(var.tags, { Name = "${var.name}-${each.key}" })

@@ -15,15 +15,10 @@ resource "inferadb_cluster" "this" {
   schematic_id       = var.schematic_id
   ingress            = var.ingress
 
-  cloud_integration              = var.cloud_integration
-  oidc_issuer_url                = var.oidc_issuer_url
-  delete_volumes                 = var.delete_volumes
-  ecr_credentials                = var.ecr_credentials
-  permissions_boundary           = var.permissions_boundary
-  control_plane_instance_profile = var.control_plane_instance_profile
-  worker_instance_profile        = var.worker_instance_profile
-  autoscaling_role_arn           = var.autoscaling_role_arn
-  disk_kms_key_arn               = var.disk_kms_key_arn
+  cloud_integration    = var.cloud_integration
+  oidc_issuer_url      = var.oidc_issuer_url
+  delete_volumes       = var.delete_volumes
+  registry_credentials = var.registry_credentials
 
   pod_cidr                     = var.pod_cidr
   service_cidr                 = var.service_cidr
@@ -39,6 +34,36 @@ resource "inferadb_cluster" "this" {
 
   node_generations = var.node_generations
   ca_generation    = var.ca_generation
+
+  dynamic "aws" {
+    for_each = var.aws[*]
+
+    content {
+      permissions_boundary           = aws.value.permissions_boundary
+      control_plane_instance_profile = aws.value.control_plane_instance_profile
+      worker_instance_profile        = aws.value.worker_instance_profile
+      autoscaling_role_arn           = aws.value.autoscaling_role_arn
+      disk_kms_key_arn               = aws.value.disk_kms_key_arn
+    }
+  }
+
+  dynamic "gcp" {
+    for_each = var.gcp[*]
+
+    content {
+      control_plane_service_account = gcp.value.control_plane_service_account
+      worker_service_account        = gcp.value.worker_service_account
+      disk_kms_key_name             = gcp.value.disk_kms_key_name
+    }
+  }
+
+  dynamic "digitalocean" {
+    for_each = nonsensitive(var.digitalocean_controller_token == null) ? [] : [true]
+
+    content {
+      controller_token = var.digitalocean_controller_token
+    }
+  }
 
   control_plane {
     count          = var.control_plane.count
@@ -89,11 +114,19 @@ resource "inferadb_cluster" "this" {
     for_each = var.etcd_snapshots[*]
 
     content {
-      bucket                = etcd_snapshots.value.bucket
-      expected_bucket_owner = etcd_snapshots.value.expected_bucket_owner
-      prefix                = etcd_snapshots.value.prefix
-      keep                  = etcd_snapshots.value.keep
-      kms_key_arn           = etcd_snapshots.value.kms_key_arn
+      bucket       = etcd_snapshots.value.bucket
+      cloud_region = etcd_snapshots.value.cloud_region
+      prefix       = etcd_snapshots.value.prefix
+      keep         = etcd_snapshots.value.keep
+
+      dynamic "aws" {
+        for_each = etcd_snapshots.value.kms_key_arn == null && etcd_snapshots.value.expected_bucket_owner == null ? [] : [etcd_snapshots.value]
+
+        content {
+          kms_key_arn           = aws.value.kms_key_arn
+          expected_bucket_owner = aws.value.expected_bucket_owner
+        }
+      }
     }
   }
 
@@ -101,10 +134,18 @@ resource "inferadb_cluster" "this" {
     for_each = var.restore_from[*]
 
     content {
-      bucket                = restore_from.value.bucket
-      expected_bucket_owner = restore_from.value.expected_bucket_owner
-      key                   = restore_from.value.key
-      secrets_key           = restore_from.value.secrets_key
+      bucket       = restore_from.value.bucket
+      cloud_region = restore_from.value.cloud_region
+      key          = restore_from.value.key
+      secrets_key  = restore_from.value.secrets_key
+
+      dynamic "aws" {
+        for_each = restore_from.value.expected_bucket_owner[*]
+
+        content {
+          expected_bucket_owner = aws.value
+        }
+      }
     }
   }
 

@@ -18,9 +18,9 @@ output "nodes" {
   value       = inferadb_cluster.this.nodes
 }
 
-output "security_group_id" {
-  description = "ID of the nodes' security group, or of the cloud's equivalent."
-  value       = inferadb_cluster.this.security_group_id
+output "anchor_id" {
+  description = "ID of the cluster's anchor resource. On AWS, it is the nodes' security group."
+  value       = inferadb_cluster.this.anchor_id
 }
 
 output "config_contract" {
@@ -33,9 +33,9 @@ output "cloud_cluster_id" {
   value       = inferadb_cluster.this.cloud_cluster_id
 }
 
-output "oidc_provider_arn" {
-  description = "ARN of the cluster's OIDC provider, for the module `pod-role`, or `null` without `cloud_integration`."
-  value       = inferadb_cluster.this.oidc_provider_arn
+output "oidc_provider_id" {
+  description = "ID of the cluster's OIDC provider in its own cloud, or `null` if it has none. On AWS, it is the ARN for the module `pod-role`."
+  value       = inferadb_cluster.this.oidc_provider_id
 }
 
 output "oidc_issuer_url" {

@@ -94,14 +94,8 @@ variable "control_plane" {
   }
 }
 
-variable "disk_kms_key_arn" {
-  description = "ARN of a KMS key in the cluster's cloud region that encrypts the root disks of new nodes. Defaults to the account's default key for EBS."
-  type        = string
-  default     = null
-}
-
 variable "worker_pools" {
-  description = "Worker pools by name. Nodes have the label `inferadb.com/pool=NAME`. `zones` defaults to the region's zones. `config_patches` are applied after the cluster's. With `spot` or `autoscaling`, the pool consists of Auto Scaling groups, and its nodes are not in the output `nodes`. Pools are sorted by `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
+  description = "Worker pools by name. Nodes have the label `inferadb.com/pool=NAME`. `zones` defaults to the region's zones. `config_patches` are applied after the cluster's. With `spot` or `autoscaling`, the pool consists of the cloud's instance groups, and its nodes are not in the output `nodes`. Pools are sorted by `order`, then by name. Give new pools a higher `order`, so that the plan does not show existing pools as changed."
   type = map(object({
     count          = optional(number)
     machine_type   = optional(string, "medium")
@@ -235,13 +229,13 @@ variable "cert_sans" {
 ################################################################################
 
 variable "cloud_integration" {
-  description = "Whether the cluster can use AWS: load balancers, volumes and IAM roles for pods. Defaults to `true` for new clusters on AWS. Not supported on Docker."
+  description = "Whether the cluster has a cloud controller manager, and an issuer of tokens for pods. Defaults to the provider's choice. Not supported on Docker."
   type        = bool
   default     = null
 }
 
 variable "oidc_issuer_url" {
-  description = "URL of the issuer of service-account tokens, where you publish the output `oidc_documents`. Defaults to a public bucket that the provider creates."
+  description = "URL of the issuer of service-account tokens, where you publish the output `oidc_documents`. On AWS, it defaults to a public bucket that the provider creates."
   type        = string
   default     = null
 }
@@ -252,34 +246,39 @@ variable "delete_volumes" {
   default     = null
 }
 
-variable "ecr_credentials" {
-  description = "Whether kubelets pull images from ECR with the role of their node. Defaults to the provider's choice."
+variable "registry_credentials" {
+  description = "Whether kubelets pull images from the cloud's registry with the identity of their node. Defaults to the provider's choice."
   type        = bool
   default     = null
 }
 
-variable "permissions_boundary" {
-  description = "ARN of the policy that limits the permissions of the nodes' roles."
-  type        = string
-  default     = null
+variable "aws" {
+  description = "Settings of a cluster on AWS: the block `aws` of `inferadb_cluster`."
+  type = object({
+    permissions_boundary           = optional(string)
+    control_plane_instance_profile = optional(string)
+    worker_instance_profile        = optional(string)
+    autoscaling_role_arn           = optional(string)
+    disk_kms_key_arn               = optional(string)
+  })
+  default = null
 }
 
-variable "control_plane_instance_profile" {
-  description = "Name of an existing instance profile for the control-plane nodes. Defaults to one that the provider creates."
-  type        = string
-  default     = null
+variable "gcp" {
+  description = "Settings of a cluster on Google Cloud: the block `gcp` of `inferadb_cluster`."
+  type = object({
+    control_plane_service_account = optional(string)
+    worker_service_account        = optional(string)
+    disk_kms_key_name             = optional(string)
+  })
+  default = null
 }
 
-variable "worker_instance_profile" {
-  description = "Name of an existing instance profile for the workers. Defaults to one that the provider creates."
+variable "digitalocean_controller_token" {
+  description = "API token for the cloud controller manager and the volume driver of a cluster on DigitalOcean. `cloud_integration` needs it there."
   type        = string
   default     = null
-}
-
-variable "autoscaling_role_arn" {
-  description = "ARN of the service-linked role with which Auto Scaling launches nodes. Defaults to the account's `AWSServiceRoleForAutoScaling`."
-  type        = string
-  default     = null
+  sensitive   = true
 }
 
 ################################################################################
@@ -299,9 +298,10 @@ variable "ca_generation" {
 }
 
 variable "etcd_snapshots" {
-  description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`."
+  description = "Bucket for snapshots of etcd, which are taken before upgrades and before control-plane nodes are removed. It also stores the cluster's secrets, so it needs a customer managed KMS key: as its default encryption or as `kms_key_arn`. For a bucket on another cloud, set `cloud_region`, such as `aws/us-west-2`."
   type = object({
     bucket                = string
+    cloud_region          = optional(string)
     expected_bucket_owner = optional(string)
     prefix                = optional(string)
     keep                  = optional(number, 10)
@@ -314,6 +314,7 @@ variable "restore_from" {
   description = "Snapshot of etcd to create the cluster from. It has no effect on an existing cluster."
   type = object({
     bucket                = string
+    cloud_region          = optional(string)
     expected_bucket_owner = optional(string)
     key                   = string
     secrets_key           = optional(string)

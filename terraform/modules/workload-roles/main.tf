@@ -11,10 +11,8 @@ locals {
   cluster_id = "${var.environment}-${var.region}-${var.cluster_name}"
 
   service_accounts = merge(
-    {
-      ebs-csi-driver   = { namespace = "ebs-csi-driver", name = "ebs-csi-controller" }
-      external-secrets = { namespace = "external-secrets", name = "external-secrets" }
-    },
+    { external-secrets = { namespace = "external-secrets", name = "external-secrets" } },
+    var.volumes ? { ebs-csi-driver = { namespace = "ebs-csi-driver", name = "ebs-csi-controller" } } : {},
     var.dns_zone == null ? {} : { cert-manager = { namespace = "cert-manager", name = "cert-manager" } },
     var.autoscaling ? { cluster-autoscaler = { namespace = "cluster-autoscaler", name = "cluster-autoscaler" } } : {},
     var.etcd_snapshot_bucket == null ? {} : { etcd-snapshots = { namespace = "etcd-snapshots", name = "etcd-snapshots" } },

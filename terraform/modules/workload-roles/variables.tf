@@ -19,7 +19,7 @@ variable "region" {
 }
 
 variable "provider_region" {
-  description = "AWS region of the cluster, such as `us-east-1`."
+  description = "AWS region of the cluster, or of its secrets and buckets, such as `us-east-1`."
   type        = string
 
   validation {
@@ -39,7 +39,7 @@ variable "cluster_name" {
 }
 
 variable "oidc_provider_arn" {
-  description = "`oidc_provider_arn` of the `inferadb_cluster` that the pods run in."
+  description = "ARN of the OIDC provider of the pods' cluster: its `oidc_provider_id` on AWS, otherwise the output `arn` of the module `oidc-provider`."
   type        = string
 
   validation {
@@ -56,6 +56,13 @@ variable "dns_zone" {
     condition     = var.dns_zone == null || can(regex("^([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)+[a-z]{2,}$", var.dns_zone))
     error_message = "`dns_zone` must be a lowercase domain without a trailing dot, such as `inferadb.com`."
   }
+}
+
+variable "volumes" {
+  description = "Whether to create the role `ebs-csi-driver`."
+  type        = bool
+  default     = true
+  nullable    = false
 }
 
 variable "autoscaling" {

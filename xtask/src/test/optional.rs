@@ -13,14 +13,22 @@ pub(super) enum Optional {
     Root,
     Docker,
     HashicorpAws,
+    HashicorpGoogle,
     HashicorpKubernetes,
     Schemas,
 }
 
 impl Optional {
     /// Those that are known before anything is built.
-    pub(super) const OF_THE_MACHINE: [Self; 6] =
-        [Self::Shellcheck, Self::CargoDeny, Self::Root, Self::Docker, Self::HashicorpAws, Self::HashicorpKubernetes];
+    pub(super) const OF_THE_MACHINE: [Self; 7] = [
+        Self::Shellcheck,
+        Self::CargoDeny,
+        Self::Root,
+        Self::Docker,
+        Self::HashicorpAws,
+        Self::HashicorpGoogle,
+        Self::HashicorpKubernetes,
+    ];
 
     pub(super) fn name(self) -> &'static str {
         match self {
@@ -29,6 +37,7 @@ impl Optional {
             Self::Root => "root",
             Self::Docker => "a Docker engine",
             Self::HashicorpAws => "hashicorp/aws",
+            Self::HashicorpGoogle => "hashicorp/google",
             Self::HashicorpKubernetes => "hashicorp/kubernetes",
             Self::Schemas => "schemas",
         }
@@ -41,6 +50,7 @@ impl Optional {
             Self::Root => Some("as_root"),
             Self::Docker => Some("docker"),
             Self::HashicorpAws => Some("with_hashicorp_aws"),
+            Self::HashicorpGoogle => Some("with_hashicorp_google"),
             Self::HashicorpKubernetes => Some("with_hashicorp_kubernetes"),
             Self::Schemas => Some("with_schemas"),
         }
@@ -68,6 +78,7 @@ impl Optional {
                 Self::Root.obtain(sh)
             }
             Self::HashicorpAws => Toolbox::new(sh).provide("terraform-provider-aws"),
+            Self::HashicorpGoogle => Toolbox::new(sh).provide("terraform-provider-google"),
             Self::HashicorpKubernetes => Toolbox::new(sh).provide("terraform-provider-kubernetes"),
             Self::Schemas => flux::schemas(sh).map(|folder| sh.set_var("INFERADB_SCHEMA_DIR", folder)),
         }

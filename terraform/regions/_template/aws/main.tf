@@ -6,6 +6,7 @@ locals {
     provider_type         = "aws"
     provider_region       = var.provider_region
     zones                 = var.zones
+    aws_region            = var.provider_region
     backup_replica_region = var.backup_replica_region
   }
 }

@@ -1,0 +1,25 @@
+# Creates nothing: the provider only validates the resources.
+
+mock_provider "google" {}
+
+variables {
+  environment     = "production"
+  billing_account = "012345-6789AB-CDEF01"
+  monthly_limit   = 2449.5
+  emails          = ["platform-team@example.com"]
+}
+
+run "create" {
+  assert {
+    condition     = google_billing_budget.monthly.amount[0].specified_amount[0].units == "2450"
+    error_message = "The API takes only whole units."
+  }
+}
+
+run "plan_without_changes" {
+  command = plan
+  assert {
+    condition     = output.id != ""
+    error_message = "The second plan must not replace resources."
+  }
+}

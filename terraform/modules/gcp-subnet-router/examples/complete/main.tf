@@ -1,0 +1,18 @@
+provider "aws" {
+  region = "us-east-1"
+}
+
+provider "google" {
+  project = "example-project"
+}
+
+module "gcp_subnet_router" {
+  source = "../.."
+
+  name            = "production-sfo1"
+  subnet_ids      = { us-west1-a = "projects/example-project/regions/us-west1/subnetworks/example" }
+  routes          = ["10.20.0.0/16"]
+  auth_key_secret = "inferadb/production/tailscale-router"
+  aws_region      = "us-west-2"
+  advertised_tags = ["tag:subnet-router-production"]
+}

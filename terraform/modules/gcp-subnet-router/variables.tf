@@ -1,0 +1,71 @@
+variable "name" {
+  description = "Name of the routers in both clouds and in the tailnet, such as `production-sfo1`."
+  type        = string
+
+  validation {
+    condition     = can(regex("^[a-z][a-z0-9-]{1,25}[a-z0-9]$", var.name))
+    error_message = "`name` must have 3 to 27 lowercase letters, digits and hyphens, start with a letter, and end with a letter or digit."
+  }
+}
+
+variable "subnet_ids" {
+  description = "Subnet of each zone that gets a router. Use two entries of the output `subnet_ids` of the module `region`, so that access survives the loss of a zone."
+  type        = map(string)
+
+  validation {
+    condition     = length(var.subnet_ids) >= 1
+    error_message = "`subnet_ids` must contain at least one subnet."
+  }
+}
+
+variable "routes" {
+  description = "CIDR blocks that are reachable through the routers, such as the region's `cidr_block`. Pods and services are not reachable if Cilium uses a tunnel."
+  type        = list(string)
+
+  validation {
+    condition     = length(var.routes) > 0 && alltrue([for route in var.routes : can(cidrnetmask(route))])
+    error_message = "`routes` must contain at least one IPv4 CIDR block, such as the region's `cidr_block`."
+  }
+}
+
+variable "auth_key_secret" {
+  description = "Name of the secret in AWS Secrets Manager whose JSON property `auth_key` is the tailnet's auth key, in `aws_region`. Terraform does not create it, so that the key is not in the state. The key must be reusable, tagged and, if the tailnet requires device approval, pre-approved."
+  type        = string
+
+  validation {
+    condition     = can(regex("^[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$", var.auth_key_secret)) && !startswith(var.auth_key_secret, "tskey-")
+    error_message = "`auth_key_secret` must be the secret's name, such as `inferadb/production/tailscale-router`, not the auth key."
+  }
+}
+
+variable "aws_region" {
+  description = "AWS region of the secret, such as `us-west-2`."
+  type        = string
+
+  validation {
+    condition     = can(regex("^[a-z]{2,4}(-[a-z]+)+-[0-9]$", var.aws_region))
+    error_message = "`aws_region` must be the name of an AWS region, such as `us-east-1`."
+  }
+}
+
+variable "advertised_tags" {
+  description = "Tailscale tags of the routers. Give each environment its own, because a tag decides which routes are approved."
+  type        = list(string)
+
+  validation {
+    condition     = alltrue([for tag in var.advertised_tags : can(regex("^tag:[a-z][a-z0-9-]*$", tag))])
+    error_message = "`advertised_tags` must have the form `tag:subnet-router-staging`."
+  }
+}
+
+variable "machine_type" {
+  description = "Machine type of the routers, with x86 processors."
+  type        = string
+  default     = "e2-micro"
+}
+
+variable "permissions_boundary" {
+  description = "ARN of the policy that limits the permissions of the routers' role."
+  type        = string
+  default     = null
+}

@@ -1,0 +1,12 @@
+# Properties of the region. Sizes, CIDR blocks and versions belong to the environments.
+
+locals {
+  region = {
+    name                  = var.name
+    provider_type         = "gcp"
+    provider_region       = var.provider_region
+    zones                 = var.zones
+    aws_region            = var.aws_region
+    backup_replica_region = var.backup_replica_region
+  }
+}
