@@ -24,12 +24,12 @@ help: ## List these commands
 install: ## Install the Flux plugin and the provider, from a release if there is one (FROM=source, CLOUDS=docker)
 	@scripts/install.sh
 
-quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws)
+quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws or gcp)
 	@$(XTASK) preflight --sandbox $(CLOUD)
 	@$(if $(filter aws,$(CLOUD)),$(BUILD),$(BUILD_ONE_CLOUD)) --bin terraform-provider-inferadb --bin quickstart
 	@KEEP='$(KEEP)' target/debug/quickstart --cloud $(CLOUD)
 
-sandbox: ## Run the simulated AWS until Ctrl-C, for your own Terraform
+sandbox: ## Run the simulated clouds until Ctrl-C, for your own Terraform
 	@$(XTASK) preflight --sandbox aws
 	@$(BUILD) --bin terraform-provider-inferadb --bin sandbox
 	@target/debug/sandbox
@@ -42,6 +42,11 @@ test: ## Also test every feature through Terraform, and check terraform/ and flu
 
 test-all: ## Also test every kill point, OpenTofu throughout, and flux/ with real controllers
 	@$(XTASK) test --all $(TEST)
+
+test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
+	@$(XTASK) preflight --sandbox $(CLOUD)
+	@$(if $(filter aws,$(CLOUD)),$(BUILD),$(BUILD_ONE_CLOUD)) --bin terraform-provider-inferadb --bin test-cloud
+	@target/debug/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)
 
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)

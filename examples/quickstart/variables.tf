@@ -5,7 +5,7 @@ variable "environment" {
 }
 
 variable "provider_type" {
-  description = "Cloud to use: `aws` or `digitalocean`. `make quickstart` sets it to the one that it simulates."
+  description = "Cloud to use: `aws`, `digitalocean` or `gcp`. `make quickstart` sets it to the one that it simulates."
   type        = string
   default     = "aws"
 }

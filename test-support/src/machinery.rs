@@ -53,6 +53,16 @@ impl Machinery {
         self.version.split('.').nth(1).unwrap().parse().unwrap()
     }
 
+    /// Returns the secrets of a cluster. All tests share them, because their RSA key takes the library seconds.
+    pub fn secrets(&mut self) -> Value {
+        let folder = crate::repository().join(format!(".build/test-secrets/{}", self.minor()));
+        crate::cached(&folder, &[crate::tool("machinery", "machinery")], |folder| {
+            let response = self.request(&json!({"op": "secrets", "contract": "v1.8"})).unwrap();
+            std::fs::write(folder.join("secrets.json"), response["secrets"].to_string()).unwrap();
+        });
+        std::fs::read_to_string(folder.join("secrets.json")).unwrap().parse().unwrap()
+    }
+
     /// Sends a request. Returns the error message if the library rejects it.
     pub fn request(&mut self, request: &Value) -> Result<Value, String> {
         writeln!(self.stdin, "{request}").unwrap();

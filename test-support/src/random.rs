@@ -11,6 +11,26 @@ pub fn seed(default: u64) -> u64 {
     seed
 }
 
+/// Declares two tests of a function that takes a number of random cases: `NAME::sample` with a tenth of them, and `NAME::slow`.
+#[macro_export]
+macro_rules! random_tests {
+    ($(#[$attribute:meta])* $name:ident, $cases:literal) => {
+        mod $name {
+            #[test]
+            $(#[$attribute])*
+            fn sample() {
+                super::$name($cases / 10);
+            }
+
+            #[test]
+            #[ignore = "takes long"]
+            fn slow() {
+                super::$name($cases);
+            }
+        }
+    };
+}
+
 /// A generator whose values depend only on its seed.
 pub struct Random(Xoshiro256PlusPlus);
 

@@ -21,7 +21,7 @@ async fn boundary(world: &World, role_arn: &str) -> String {
 async fn creates_updates_and_destroys(kind: Kind) {
     let world = World::start().await;
     let with = |settings: &str, boundary: Option<&str>| {
-        let boundary = boundary.map(|arn| format!("permissions_boundary = \"{arn}\"")).unwrap_or_default();
+        let boundary = boundary.map(|arn| format!("aws {{\npermissions_boundary = \"{arn}\"\n}}")).unwrap_or_default();
         with_replica(&world, &format!("{settings}\nreplica {{\nprovider_region = \"us-west-1\"\n{boundary}\n}}"))
     };
     world.aws().set_policy(Some(policy_with_boundary(&[NETWORKS, BACKUPS])));
@@ -135,14 +135,14 @@ async fn resumes_after_each_error(kind: Kind, to: &str, calls: &[(&str, &str)]) 
     }
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_the_removal_of_a_replica(kind: Kind) {
     let calls =
         [("s3", "DeleteBucketReplication"), ("iam", "DeleteRolePolicy"), ("iam", "DeleteRole"), ("s3", "PutBucketTagging")];
     resumes_after_each_error(kind, "", &calls).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_the_change_of_a_replica(kind: Kind) {
     let calls = [("s3", "PutBucketTagging"), ("s3", "CreateBucket"), ("iam", "PutRolePolicy"), ("s3", "PutBucketReplication")];
     resumes_after_each_error(kind, FAR_BY_NAME, &calls).await;

@@ -1,10 +1,12 @@
 //! What only DigitalOcean does. Tests with `any_cloud` or `every_cloud` cover the rest.
 
 use acceptance_macros::acceptance;
-use acceptance_tests::terraform::Kind;
+use acceptance_tests::terraform::{Kind, Workspace};
 use sandbox::ledger::Matcher;
+use serde_json::{Value as Json, json};
 
 use crate::harness::assertions;
+use crate::harness::configuration::Configuration;
 use crate::harness::imports::import;
 use crate::harness::world::{Cloud, World};
 
@@ -20,7 +22,9 @@ async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
     let world = World::start_on(Cloud::DigitalOcean).await;
     let configuration = world.backup().with_cluster(|it| (it.control_plane, it.extra) = (1, CLUSTER.to_owned())).with(|it| {
         it.provider_extra = world.image_factory_setting();
-        it.region_extra = "tags = { Team = \"a/b\" }\n dns {\n zone = \"inferadb.com\"\n record = \"api\"\n }".to_owned();
+        it.region_extra =
+            "ingress_proxy_protocol = true\n tags = { Team = \"a/b\" }\n dns {\n zone = \"inferadb.com\"\n record = \"api\"\n }"
+                .to_owned();
     });
     let first = world.workspace(kind, &configuration);
     first.apply().await.unwrap().succeeds();
@@ -79,13 +83,23 @@ async fn the_plan_says_what_to_use_instead(kind: Kind) {
     for (configuration, words) in [
         (region("topology = \"private\""), ["`topology` is not supported", "_allowed_cidrs"]),
         (region("zones = [\"nyc1a\"]"), ["`nyc1a` does not exist", "`nyc1`"]),
-        (region("dns {\n zone = \"inferadb.com\"\n failover = \"PRIMARY\"\n }"), ["`dns.failover`", "`ingress_address`"]),
+        (region("dns {\n zone = \"inferadb.com\"\n failover = \"PRIMARY\"\n }"), ["`dns.failover`", "Route 53"]),
         (pool("disk_size = 100"), ["disk_size` is not supported", "`machine_type`"]),
+        (pool("zones = [\"nyc1\", \"nyc3\"]"), ["zones` is not supported", "second region"]),
+        (cluster("cloud_integration = true"), ["has no API token", "`digitalocean.controller_token`"]),
+        (
+            cluster("aws {\n worker_instance_profile = \"a\"\n }"),
+            ["`aws.worker_instance_profile` is not supported", "another cloud"],
+        ),
+        (
+            region("dns {\n provider_type = \"aws\"\n zone = \"a.com\"\n failover = \"PRIMARY\"\n }"),
+            ["never fail over", "`health_check`"],
+        ),
         (pool("spot {}"), ["spot` is not supported", "`count`"]),
         (cluster("talos_api_allowed_cidrs = [\"192.0.2.0/24\"]"), ["Both APIs", "the same list"]),
         (
             world.region().with(|it| it.backup = Some("replica {\n provider_region = \"sfo1\"\n }".to_owned())),
-            ["`replica`", "another region"],
+            ["`replica`", "`cloud_region`"],
         ),
     ] {
         world.workspace(kind, &configuration).plan().await.unwrap().fails().says(&words);
@@ -94,4 +108,77 @@ async fn the_plan_says_what_to_use_instead(kind: Kind) {
     workspace.unset("SPACES_ACCESS_KEY_ID");
     workspace.plan().await.unwrap().fails().says(&["No credentials for DigitalOcean", "`SPACES_ACCESS_KEY_ID`"]);
     world.assert_unchanged_since(0);
+}
+
+fn with_token(world: &World, token: &str) -> Configuration {
+    let extra =
+        format!("cloud_integration = true\n delete_volumes = true\n digitalocean {{\n controller_token = \"{token}\"\n }}");
+    world.cluster().with_cluster(|it| (it.control_plane, it.workers, it.extra) = (1, 1, extra))
+}
+
+async fn assert_initialized(workspace: &Workspace) {
+    let nodes = assertions::kubernetes_object(workspace, "/api/v1/nodes").await;
+    let has_id = |node: &&Json| node["spec"]["providerID"].as_str().is_some_and(|id| id.starts_with("digitalocean://"));
+    assert_eq!(nodes["items"].as_array().unwrap().iter().filter(has_id).count(), 2, "{nodes}");
+    assert!(!nodes.to_string().contains("uninitialized"), "{nodes}");
+}
+
+#[acceptance]
+async fn the_controller_gets_its_token_and_a_destroy_deletes_only_own_volumes(kind: Kind) {
+    let world = World::start_on(Cloud::DigitalOcean).await;
+    let workspace = world.workspace(kind, &with_token(&world, "dop_first"));
+    workspace.apply().await.unwrap().succeeds();
+    assert_initialized(&workspace).await;
+    let cluster = assertions::cluster(&workspace).await;
+    let configs = world.nodes().unwrap().configs();
+    assert_eq!(configs.len(), 2);
+    for config in configs {
+        assert!(!config.contains("dop_first") && !config.contains("ZG9wX2ZpcnN0"), "`os:reader` can read inline manifests");
+        let rule = config.split("\n---\n").find(|document| document.contains("RoutingRuleConfig")).unwrap();
+        assert!(["10.244.0.0/16", "169.254.169.254/32", "prohibit"].iter().all(|part| rule.contains(part)), "{rule}");
+    }
+    assertions::valid_configs(&world);
+
+    workspace.write("main.tf", &with_token(&world, "dop_other").hcl()).unwrap();
+    workspace.apply().await.unwrap().succeeds().warns(&["rollout restart"]);
+    let secret = assertions::kubernetes_object(&workspace, "/api/v1/namespaces/kube-system/secrets/digitalocean").await;
+    assert_eq!(secret["data"]["access-token"], "ZG9wX290aGVy");
+    workspace.plan().await.unwrap().is_empty_plan();
+
+    let call = |path: &str, body: Json| world.digitalocean().call("POST", path, &body).unwrap();
+    let volume = |name: &str, region: &str, tag: &Json| {
+        let created = call("/v2/volumes", json!({ "name": name, "region": region, "size_gigabytes": 8, "tags": [tag] }));
+        created["volume"]["id"].as_str().unwrap().to_owned()
+    };
+    let own = volume("own", "nyc1", &cluster["cloud_cluster_id"]);
+    let others = [volume("elsewhere", "fra1", &cluster["cloud_cluster_id"]), volume("foreign", "nyc1", &json!("other"))];
+    let worker: u64 = cluster["nodes"]["general-0"]["instance_id"].as_str().unwrap().parse().unwrap();
+    call(&format!("/v2/volumes/{own}/actions"), json!({ "type": "attach", "droplet_id": worker }));
+    workspace.destroy().await.unwrap().succeeds().warns(&[&own]);
+    for path in
+        others.map(|id| format!("volumes/{id}")).into_iter().chain(["tags/other", "tags/test-nyc1-demo"].map(str::to_owned))
+    {
+        world.digitalocean().call("DELETE", &format!("/v2/{path}"), &Json::Null).unwrap();
+    }
+    world.assert_empty().await;
+}
+
+#[acceptance(slow)]
+async fn a_running_cluster_gets_the_controller_and_can_be_imported(kind: Kind) {
+    let world = World::start_on(Cloud::DigitalOcean).await;
+    let first = world.workspace(kind, &world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 1)));
+    first.apply().await.unwrap().succeeds();
+    first.write("main.tf", &with_token(&world, "dop_first").hcl()).unwrap();
+    first.apply().await.unwrap().succeeds();
+    assert_initialized(&first).await;
+
+    let (second, before) = (first.copy().unwrap(), world.ledger().count(&Matcher::talos("ApplyConfiguration")));
+    for address in ["inferadb_region.nyc1", "inferadb_cluster.demo"] {
+        import(&second, address, first.attributes(address).await.unwrap()["id"].as_str().unwrap()).await;
+    }
+    // It adds the token to the state.
+    second.apply().await.unwrap().succeeds();
+    assert!(before > 0 && world.ledger().count(&Matcher::talos("ApplyConfiguration")) == before);
+    second.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
 }

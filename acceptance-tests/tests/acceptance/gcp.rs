@@ -15,7 +15,7 @@ const RESTRICTED: &str = r#"
 "#;
 
 fn pool(extra: &str) -> String {
-    format!("worker_pool {{\n name = \"a\"\n count = 1\n machine_type = \"small\"\n {extra}\n }}\n")
+    format!("worker_pool {{\n name = \"spot\"\n count = 1\n machine_type = \"small\"\n {extra}\n }}\n")
 }
 
 #[acceptance]

@@ -12,10 +12,13 @@
     reason = "a failing test must panic, and should be easy to read"
 )]
 
+mod across_clouds;
 mod backup;
+mod cloud_clients;
 mod cluster;
 mod digitalocean;
 mod documentation;
+mod gcp;
 mod groups;
 mod harness;
 mod integration;
@@ -24,5 +27,6 @@ mod nodes;
 mod ownership;
 mod region;
 mod security;
+mod test_cloud;
 mod upgrades;
 mod validation;

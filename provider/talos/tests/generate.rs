@@ -69,13 +69,25 @@ fn fail_with_difference(ours: &str, theirs: &str) {
 #[test]
 #[ignore = "needs Talos' Go library"]
 fn generates_the_same_configs_as_talos() {
+    compare_with_talos(false);
+}
+
+mod slow {
+    #[test]
+    #[ignore = "needs Talos' Go library"]
+    fn recovers_the_secrets_of_every_contract() {
+        super::compare_with_talos(true);
+    }
+}
+
+fn compare_with_talos(renews_secrets: bool) {
     for mut machinery in Machinery::all() {
         let mut compared = 0;
         for minor in 8..=machinery.minor() {
             let contract = format!("v1.{minor}.0");
             let version = machinery.version.clone();
             let input = cluster(&contract, &version);
-            let secrets = library_secrets(&mut machinery, &contract);
+            let secrets = if renews_secrets { library_secrets(&mut machinery, &contract) } else { machinery.secrets() };
             let theirs = library_config(&mut machinery, &input, &secrets, Role::ControlPlane);
             // Use the same secrets. This also tests that they can be recovered from a config.
             let bundle = SecretsBundle::from_machine_config(theirs.as_bytes()).unwrap();

@@ -15,7 +15,7 @@ use test_support::random::Random;
 
 /// Generates a config to patch.
 fn base(machinery: &mut Machinery, contract: &str) -> String {
-    let secrets = machinery.request(&json!({"op": "secrets", "contract": contract})).unwrap()["secrets"].clone();
+    let secrets = machinery.secrets();
     let request = json!({
         "op": "generate", "contract": contract, "secrets": secrets, "cluster": "c",
         "endpoint": "https://api.example.com:6443", "kubernetes": "1.33.1", "role": "controlplane",
@@ -255,10 +255,7 @@ fn patches_have_the_same_result_as_in_talos() {
 }
 
 /// Applies two patches, so that the second one changes the result of the first one.
-#[test]
-#[ignore = "needs Talos' Go library"]
-fn random_patches_have_the_same_result_as_in_talos() {
-    const CASES: u64 = 1500;
+fn random_patches_have_the_same_result_as_in_talos(cases: u64) {
     // Open bugs. 224: admission plugins without a name are merged differently. 922: the library appends an endpoint without a
     // scheme to the existing one, and the result is no URL.
     const KNOWN_DIFFERENCES: [u64; 2] = [224, 922];
@@ -267,7 +264,7 @@ fn random_patches_have_the_same_result_as_in_talos() {
         let fields = Fields::new(machinery.minor());
         let config = base(&mut machinery, "v1.8");
         let mut counts = [0; 3];
-        for seed in 0..CASES {
+        for seed in 0..cases {
             let mut random = Random::new(seed);
             let patches = [fields.patch(&mut random), fields.patch(&mut random)];
             match compare(&mut machinery, &config, &[&patches[0], &patches[1]]) {
@@ -293,6 +290,12 @@ fn random_patches_have_the_same_result_as_in_talos() {
     different.truncate(200);
     assert!(different.is_empty(), "{} differ:\n{}", different.len(), different.join("\n\n"));
 }
+
+test_support::random_tests!(
+    #[ignore = "needs Talos' Go library"]
+    random_patches_have_the_same_result_as_in_talos,
+    1500
+);
 
 #[test]
 fn finds_patches_that_set_credential_providers() {

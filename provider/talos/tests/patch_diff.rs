@@ -66,20 +66,20 @@ fn recover(contract: u16, role: Role, patches: &[&str]) -> Vec<String> {
     patches.iter().map(|text| text.to_string()).collect()
 }
 
-#[test]
-fn recovers_random_patches() {
-    const CASES: u64 = 100;
+fn recovers_random_patches(cases: u64) {
     let (mut compared, mut skipped, mut two_patches, mut failures) = (0, 0, 0, Vec::new());
     for minor in 8..=14 {
         let fields = Fields::new(minor);
         for (contract, role) in [(8, Role::ControlPlane), (minor, Role::ControlPlane), (minor, Role::Worker)] {
             let input = input(contract, minor);
             let start = generate(&BUNDLE, &input, &node(role)).unwrap();
-            for seed in 0..=CASES {
+            for seed in 0..=cases {
                 let mut random = Random::new(seed);
                 // Few random patches replace a list, so the last case does.
                 let patches = match seed {
-                    CASES => ["{$patch: delete}", "[other.example.com]"].map(|list| format!("machine:\n  certSANs: {list}\n")),
+                    _ if seed == cases => {
+                        ["{$patch: delete}", "[other.example.com]"].map(|list| format!("machine:\n  certSANs: {list}\n"))
+                    }
                     _ => [fields.patch(&mut random), fields.patch(&mut random)],
                 };
                 let Some(end) = apply_all(&start, &patches, &input.talos_version) else {
@@ -114,14 +114,13 @@ fn recovers_random_patches() {
     println!("{compared} compared, {two_patches} took two patches, {skipped} skipped");
     failures.truncate(20);
     assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n\n"));
-    assert!(compared > 1000 && two_patches > 20, "{compared} compared, {two_patches} took two patches");
+    assert!(compared > 10 * cases && two_patches > 20, "{compared} compared, {two_patches} took two patches");
 }
 
+test_support::random_tests!(recovers_random_patches, 100);
+
 /// Talos' own library gets the same result.
-#[test]
-#[ignore = "needs Talos' Go library"]
-fn talos_applies_the_patches_with_the_same_result() {
-    const CASES: u64 = 150;
+fn talos_applies_the_patches_with_the_same_result(cases: u64) {
     let mut failures = Vec::new();
     for mut machinery in Machinery::all() {
         let minor = machinery.minor();
@@ -130,7 +129,7 @@ fn talos_applies_the_patches_with_the_same_result() {
         let talos = &input.talos_version;
         let start = generate(&BUNDLE, &input, &node(Role::ControlPlane)).unwrap();
         let mut compared = 0;
-        for seed in 0..CASES {
+        for seed in 0..cases {
             let mut random = Random::new(seed);
             let patches = [fields.patch(&mut random), fields.patch(&mut random)];
             let Some(end) = apply_all(&start, &patches, talos).filter(|end| is_valid(end, talos)) else { continue };
@@ -156,11 +155,17 @@ fn talos_applies_the_patches_with_the_same_result() {
             compared += 1;
         }
         println!("Talos {}: {compared} compared", machinery.version);
-        assert!(compared > 30, "{compared} compared");
+        assert!(compared > cases / 5, "{compared} compared");
     }
     failures.truncate(10);
     assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n\n"));
 }
+
+test_support::random_tests!(
+    #[ignore = "needs Talos' Go library"]
+    talos_applies_the_patches_with_the_same_result,
+    150
+);
 
 #[test]
 fn recovers_a_merge_patch_as_written() {

@@ -14,7 +14,7 @@ use test_support::machinery::Machinery;
 use test_support::random::Random;
 
 fn base(machinery: &mut Machinery, contract: &str, role: &str) -> String {
-    let secrets = machinery.request(&json!({"op": "secrets", "contract": contract})).unwrap()["secrets"].clone();
+    let secrets = machinery.secrets();
     // All versions of the library support this Kubernetes version.
     let request = json!({
         "op": "generate", "contract": contract, "secrets": secrets, "cluster": "c",
@@ -181,10 +181,7 @@ fn rejects_the_same_api_server_arguments() {
     }
 }
 
-#[test]
-#[ignore = "needs Talos' Go library"]
-fn accepts_what_talos_accepts() {
-    const CASES: u64 = 800;
+fn accepts_what_talos_accepts(cases: u64) {
     let mut failures = Vec::new();
     for mut machinery in Machinery::all() {
         let version = TalosVersion::parse(&machinery.version).unwrap();
@@ -196,7 +193,7 @@ fn accepts_what_talos_accepts() {
         }
         for contract in contracts {
             let config = base(&mut machinery, contract, "controlplane");
-            for seed in 0..CASES {
+            for seed in 0..cases {
                 let patch = fields.patch(&mut Random::new(seed));
                 let Some(patched) = patched(&config, &patch, &version) else { continue };
                 match (machinery.load(patched.to_yaml()), validate(&patched, &version).as_slice()) {
@@ -214,3 +211,9 @@ fn accepts_what_talos_accepts() {
     }
     assert!(failures.is_empty(), "{}:\n{}", failures.len(), failures.join("\n\n"));
 }
+
+test_support::random_tests!(
+    #[ignore = "needs Talos' Go library"]
+    accepts_what_talos_accepts,
+    800
+);

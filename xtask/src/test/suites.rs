@@ -41,7 +41,8 @@ pub(super) const WITH_FOUNDATIONDB: &str = "with_foundationdb";
 /// What the suites of the GitOps tree use.
 pub(super) const FLUX_TOOLS: &[&str] = &["cargo-nextest", "kustomize", "helm", "charts", "kubectl"];
 /// What the others use in addition.
-pub(super) const TOOLS: &[&str] = &["cilium", "flux-oracle", "crd-oracle", "machinery", "terraform-docs", "tofu"];
+pub(super) const TOOLS: &[&str] =
+    &["cilium", "flux-oracle", "crd-oracle", "google-discovery", "machinery", "terraform-docs", "tofu"];
 
 const fn suite(name: &'static str, runner: Runner, minutes: u64, tools: &'static [&'static str]) -> Suite {
     Suite { name, runner, tools, duration: Duration::from_mins(minutes) }
@@ -75,20 +76,21 @@ pub(super) const IN_MAKE_TEST: usize = 2;
 
 /// `make test-all` runs all of them in this order.
 pub(super) const SUITES: &[Suite] = &[
-    suite("main", Runner::Nextest("all() - {live} - {slow} - ({opentofu} - {smoke})"), 20, &[]),
+    suite("main", Runner::Nextest("all() - {live} - {cloud_clients} - {slow} - ({opentofu} - {smoke})"), 20, &[]),
     suite("flux-alerts", Runner::Go(ALERT_TESTS), 1, &["promtool", "flux-observability"]),
     suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
     suite("bootstrap", Runner::Nextest("{live} & {bootstrap}"), 10, CONTROL_PLANE),
     suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
-    suite("flux-live", Runner::FluxLive, 4, CONTROL_PLANE),
+    suite("flux-live", Runner::FluxLive, 10, CONTROL_PLANE),
     suite("flux-operations", Runner::Nextest("{live} & binary(operations)"), 2, &["etcd", "kube-apiserver"]),
     suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),
     suite("flux-policies", Runner::Go(POLICY_TESTS), 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),
     suite("load-tests", Runner::Nextest("{load_tests}"), 1, &[]),
     suite("flux-observability", Runner::Go(OBSERVABILITY_TESTS), 6, OBSERVABILITY),
+    suite("cloud-clients", Runner::Nextest("{cloud_clients}"), 1, &["cloud-clients"]),
     suite("opentofu", Runner::Nextest("{opentofu} - {slow}"), 17, &[]),
     suite("environments", Runner::Nextest("{with_hashicorp_aws}"), 15, &[]),
-    suite("slow", Runner::Nextest("all()"), 35, &[]),
+    suite("slow", Runner::Nextest("all()"), 120, &[]),
 ];
 
 impl Suite {

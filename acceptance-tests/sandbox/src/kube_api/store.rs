@@ -20,6 +20,8 @@ pub(super) enum Resource {
     Services,
     DaemonSets,
     Deployments,
+    Roles,
+    RoleBindings,
     ClusterRoles,
     ClusterRoleBindings,
     Definitions,
@@ -27,7 +29,7 @@ pub(super) enum Resource {
 }
 
 impl Resource {
-    pub(super) const ALL: [Self; 14] = [
+    pub(super) const ALL: [Self; 16] = [
         Self::Nodes,
         Self::Pods,
         Self::Namespaces,
@@ -38,6 +40,8 @@ impl Resource {
         Self::Services,
         Self::DaemonSets,
         Self::Deployments,
+        Self::Roles,
+        Self::RoleBindings,
         Self::ClusterRoles,
         Self::ClusterRoleBindings,
         Self::Definitions,
@@ -57,6 +61,8 @@ impl Resource {
             Self::Services => ("services", "Service", "v1"),
             Self::DaemonSets => ("daemonsets", "DaemonSet", "apps/v1"),
             Self::Deployments => ("deployments", "Deployment", "apps/v1"),
+            Self::Roles => ("roles", "Role", "rbac.authorization.k8s.io/v1"),
+            Self::RoleBindings => ("rolebindings", "RoleBinding", "rbac.authorization.k8s.io/v1"),
             Self::ClusterRoles => ("clusterroles", "ClusterRole", "rbac.authorization.k8s.io/v1"),
             Self::ClusterRoleBindings => ("clusterrolebindings", "ClusterRoleBinding", "rbac.authorization.k8s.io/v1"),
             Self::Definitions => ("customresourcedefinitions", "CustomResourceDefinition", "apiextensions.k8s.io/v1"),

@@ -62,7 +62,7 @@ async fn accepts_unknown_values_that_turn_out_unchanged(kind: Kind) {
 }
 
 /// Terraform plans an update before it destroys or replaces a resource, and ends if that plan has an error.
-#[acceptance]
+#[acceptance(slow)]
 async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     let world = World::start().await;
     let old = small(&world).with_cluster(|it| "1.33.5".clone_into(&mut it.kubernetes_version));
@@ -86,7 +86,7 @@ async fn destroys_whatever_the_configuration_asks_for(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn accepts_talos_versions_without_v(kind: Kind) {
     let world = World::start().await;
     let configuration = small(&world).with_cluster(|it| "1.14.1".clone_into(&mut it.talos_version));
@@ -104,7 +104,7 @@ async fn accepts_talos_versions_without_v(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn the_talosconfig_names_the_existing_nodes(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &with_credentials(Configuration::cluster(world.cidr())));
@@ -127,7 +127,7 @@ async fn the_talosconfig_names_the_existing_nodes(kind: Kind) {
 }
 
 /// Other providers connect to the cluster while Terraform plans.
-#[acceptance]
+#[acceptance(slow)]
 async fn plans_know_the_credentials_of_a_changed_cluster(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &with_credentials(small(&world)));

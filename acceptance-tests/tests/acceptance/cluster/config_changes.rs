@@ -95,14 +95,14 @@ async fn an_unknown_feature_gate_of_the_scheduler_breaks_only_the_first_node(kin
     stops_at_the_first_node(kind, &patch, "kube-scheduler", "unrecognized feature gate: NoSuchGate").await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn a_missing_kubelet_image_breaks_only_the_first_node(kind: Kind) {
     let patch = json!({ "apiVersion": "v1alpha1", "kind": "KubeletConfig", "image": "ghcr.io/siderolabs/missing:v1.36.8" });
     stops_at_the_first_node(kind, &patch, "kubelet", "ghcr.io/siderolabs/missing:v1.36.8: not found").await;
 }
 
 /// The settings change, but not what Talos makes of them.
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
@@ -121,7 +121,7 @@ async fn an_argument_that_equals_the_default_of_talos_starts_no_new_pod(kind: Ki
 }
 
 /// Without an API server, the controller manager and the scheduler crash too, and wait before they start again.
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn repairs_a_single_control_plane_node_without_an_api_server(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| it.control_plane = 1);
@@ -165,7 +165,7 @@ async fn reverts_a_config_that_an_interrupted_apply_has_applied(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn reverts_a_config_that_an_interrupted_apply_has_staged(kind: Kind) {
     let world = World::start().await;
     let file = json!({ "path": "/var/etc/note", "content": "x", "op": "create", "permissions": 420 });
@@ -242,7 +242,7 @@ async fn reverts_a_config_that_was_changed_with_talosctl(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn starts_the_kubelet_again_after_talos_has_given_up(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap().clone();

@@ -64,17 +64,17 @@ async fn a_scheduler_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(kind, flag("KubeSchedulerConfig", "no-such-flag"), &["kube-scheduler", UNKNOWN_FLAG]).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn a_kubelet_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(kind, flag("KubeletConfig", "no-such-flag"), &["`kubelet`", UNKNOWN_FLAG]).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn an_etcd_that_never_started_is_repaired(kind: Kind) {
     fails_to_create(kind, unknown_etcd_flag(), &["`etcd`", UNKNOWN_ETCD_FLAG]).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn an_etcd_that_crashes_after_an_update_is_repaired(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, unknown_etcd_flag()).await;
@@ -96,7 +96,7 @@ async fn a_stuck_kubelet_is_restarted_if_an_earlier_apply_has_corrected_the_conf
     assert_eq!(world.ledger().count(&Matcher::talos("ServiceRestart")), restarts + 1);
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn a_valid_change_succeeds_although_containers_cannot_be_listed(kind: Kind) {
     let world = World::start().await;
     let workspace = before_an_update(kind, &world, flag("KubeAPIServerConfig", "event-ttl")).await;
@@ -111,7 +111,7 @@ async fn a_valid_change_succeeds_although_containers_cannot_be_listed(kind: Kind
     assert_eq!(world.ledger().count(&Matcher::talos("ServiceRestart")), 0);
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn names_the_missing_image_that_keeps_nodes_from_being_ready(kind: Kind) {
     const FLANNEL: &str = "ghcr.io/siderolabs/flannel";
     let world = World::start().await;

@@ -95,7 +95,7 @@ print(sorted(volume['KmsKeyId'].split('/')[-1] for volume in volumes if volume['
         world.cluster().with_cluster(|it| {
             (it.control_plane, it.workers) = (1, 1);
             it.extra = format!(
-                "disk_kms_key_arn = \"arn:aws:kms:{region}:123456789012:key/{key}\"\n\
+                "aws {{\ndisk_kms_key_arn = \"arn:aws:kms:{region}:123456789012:key/{key}\"\n}}\n\
                  worker_pool {{\nname = \"spot\"\nmachine_type = \"large\"\ncount = 1\nzones = [\"us-east-1a\"]\nspot {{\n}}\n}}"
             );
         })

@@ -13,7 +13,8 @@ use crate::harness::policies::{NETWORKS, SNAPSHOTS, allow_only, assert_calls_equ
 use crate::harness::world::{World, is_change, was_applied};
 
 const BUCKET: &str = "inferadb-test-etcd";
-pub(super) const KEY: &str = "kms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"";
+pub(super) const KEY: &str =
+    "aws {\nkms_key_arn = \"arn:aws:kms:us-west-2:123456789012:key/12345678-1234-1234-1234-123456789012\"\n}";
 
 /// Creates the bucket in another region than the cluster. From then on, only what the documented policy allows is possible.
 pub(super) async fn create_bucket(world: &World) {
@@ -95,7 +96,7 @@ async fn takes_a_snapshot_before_each_change(kind: Kind) {
     let settings = format!("keep = 2\n    {KEY}");
     let created = with_snapshots(Configuration::cluster(world.cidr()), &settings);
     let workspace = world.workspace(kind, &with_snapshots(Configuration::cluster(world.cidr()), ""));
-    workspace.apply().await.unwrap().fails().says(&["`inferadb-test-etcd` has no customer managed KMS key", "`kms_key_arn`"]);
+    workspace.apply().await.unwrap().fails().says(&["`inferadb-test-etcd` has no customer managed KMS key", "`aws.kms_key_arn`"]);
     workspace.write("main.tf", &created.hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     let (snapshots, secrets) = objects(&world).await;
@@ -242,7 +243,7 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
 }
 
 /// The steps in `docs/guides/disaster-recovery.md`.
-#[acceptance]
+#[acceptance(slow)]
 async fn recovers_from_a_lost_quorum(kind: Kind) {
     let world = World::start().await;
     create_bucket(&world).await;

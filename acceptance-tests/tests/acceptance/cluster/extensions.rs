@@ -93,9 +93,9 @@ async fn changes_extensions_of_a_running_cluster(kind: Kind) {
     assert_extended(&world, &workspace).await;
     assert_eq!(instances(&workspace).await, existing, "no instance was replaced");
     assert_eq!(images(&world).await, (0, 0), "running nodes need no image");
-    // Like the official schematic, the new one has the program that kubelets need for `ecr_credentials`.
+    // Like the official schematic, the new one has the program that kubelets need for `registry_credentials`.
     let state = cluster(&workspace).await;
-    assert_eq!(state["ecr_credentials"], true);
+    assert_eq!(state["registry_credentials"], true);
     let url = format!("http://{}/schematics/{}", world.aws().image_factory(), state["schematic_id"].as_str().unwrap());
     let schematic = world.run_boto3(&format!("import urllib.request\nprint(urllib.request.urlopen('{url}').read())")).await;
     assert!(schematic.contains("siderolabs/ecr-credential-provider"), "{schematic}");
@@ -151,7 +151,7 @@ async fn creates_and_imports_if_disks_are_not_encrypted(kind: Kind) {
     creates_and_imports(kind, false).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn creates_and_imports_if_disks_are_encrypted(kind: Kind) {
     creates_and_imports(kind, true).await;
 }
@@ -225,7 +225,7 @@ async fn resumes_an_upload_after_the_provider_was_killed(kind: Kind) {
     assert_eq!((created["StartSnapshot"], created["RegisterImage"]), (4, 4), "each upload was resumed");
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn uploads_one_image_for_all_nodes(kind: Kind) {
     let world = World::start().await;
     let with = |workers: u32| {
@@ -286,7 +286,7 @@ async fn installs_no_node_again_after_the_provider_was_killed(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn the_next_boot_never_has_extensions_that_were_removed_again(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -307,7 +307,7 @@ async fn the_next_boot_never_has_extensions_that_were_removed_again(kind: Kind) 
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn accepts_the_id_of_a_schematic(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &small(&world, 0, &["siderolabs/tailscale"]));

@@ -24,7 +24,7 @@ async fn creates_scales_and_destroys(kind: Kind, cloud: Cloud) {
     assert_eq!(names, ["control-plane-0", "control-plane-1", "control-plane-2", "general-0", "general-1"]);
     let zones: BTreeSet<&str> =
         nodes.iter().filter(|(_, node)| node["role"] == "control-plane").filter_map(|(_, node)| node["zone"].as_str()).collect();
-    let expected = if cloud == Cloud::Aws { 3 } else { 1 };
+    let expected = if [Cloud::Aws, Cloud::Gcp].contains(&cloud) { 3 } else { 1 };
     assert_eq!(zones.len(), expected, "the control plane uses all zones");
     assertions::one_etcd_cluster(&world).await;
     workspace.plan().await.unwrap().is_empty_plan();
@@ -132,7 +132,7 @@ async fn reboots_one_node_at_a_time(kind: Kind) {
     reboots_for_a_patch(kind, Cloud::selected()).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn restarts_one_container_at_a_time_on_docker(kind: Kind) {
     reboots_for_a_patch(kind, Cloud::Docker).await;
 }

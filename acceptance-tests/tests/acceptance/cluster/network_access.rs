@@ -135,7 +135,7 @@ async fn plans_count_firewall_rules(kind: Kind) {
     workspace.plan().await.unwrap().fails().says(&["kubernetes_api_allowed_cidrs", "243 nodes", "at most 240 nodes"]);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn allows_the_new_address_of_a_restarted_node(kind: Kind) {
     const RESTART: &str = r#"
 ec2 = boto3.client("ec2")

@@ -32,7 +32,7 @@ async fn upgraded(world: &World, kind: Kind) -> (Workspace, String) {
     (workspace, objects(world).await.0.remove(0))
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn restores_only_with_the_same_or_the_next_kubernetes_version(kind: Kind) {
     let world = World::start().await;
     let (workspace, key) = upgraded(&world, kind).await;

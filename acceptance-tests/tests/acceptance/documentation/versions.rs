@@ -66,8 +66,19 @@ fn every_kubernetes_version_has_its_cloud_controller_manager() {
         let version = text(&versions, &format!("/aws_cloud_controller_manager/by_kubernetes/1.{minor}"));
         assert!(version.starts_with(&format!("v1.{minor}.")), "{version}");
         assert!(
-            (controller.manifest)("demo", minor).unwrap().contains(&format!("cloud-controller-manager:{version}\n")),
+            (controller.manifest)(controller_input(minor)).unwrap().contains(&format!("cloud-controller-manager:{version}\n")),
             "{version}"
         );
     }
+}
+
+fn controller_input(kubernetes_minor: u16) -> clouds::ControllerInput<'static> {
+    clouds::ControllerInput { cluster_id: "demo", kubernetes_minor, account_id: "", provider_region: "" }
+}
+
+#[test]
+fn digitalocean_has_its_cloud_controller_manager() {
+    let controller = clouds::ProviderType::DigitalOcean.descriptor().cloud_controller.as_ref().unwrap();
+    let image = format!("cloud-controller-manager:{}\n", text(&versions(), "/digitalocean_cloud_controller_manager/version"));
+    assert!((controller.manifest)(controller_input(36)).unwrap().contains(&image), "{image}");
 }

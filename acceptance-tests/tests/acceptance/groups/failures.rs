@@ -88,7 +88,7 @@ async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
     let create =
         format!("RoleName='{name}', Path='/aws-service-role/autoscaling.amazonaws.com/', AssumeRolePolicyDocument='{{}}'");
     let role = world.run_boto3(&format!("print(boto3.client('iam').create_role({create})['Role']['Arn'])")).await;
-    let configuration = cluster(&world, &[&format!("autoscaling_role_arn = \"{role}\""), &spot]);
+    let configuration = cluster(&world, &[&format!("aws {{\nautoscaling_role_arn = \"{role}\"\n}}"), &spot]);
     workspace.write("main.tf", &configuration.hcl()).unwrap();
     world.aws().set_policy(without("OwnServiceLinkedRole"));
     workspace.apply().await.unwrap().fails().says(&["iam:PassRole"]);
@@ -127,7 +127,7 @@ async fn explains_why_nodes_cannot_be_launched(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: Kind) {
     let world = World::start().await;
     let elastic = |lines: &str| pool("elastic", &["count = 1", ONE_ZONE, lines, &autoscaling(0, 3)]);
@@ -135,9 +135,9 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: K
     workspace.apply().await.unwrap().succeeds();
     let old = instances(&world, "elastic").await;
 
-    let own_profile = cluster(&world, &["worker_instance_profile = \"nodes\"", &elastic("spot {}")]);
+    let own_profile = cluster(&world, &["aws {\nworker_instance_profile = \"nodes\"\n}", &elastic("spot {}")]);
     workspace.write("main.tf", &own_profile.hcl()).unwrap();
-    workspace.plan().await.unwrap().fails().says(&["Cannot set `worker_instance_profile`", "`count` instead of"]);
+    workspace.plan().await.unwrap().fails().says(&["Cannot set `aws.worker_instance_profile`", "`count` instead of"]);
     workspace.write("main.tf", &cluster(&world, &[&elastic("spot {\non_demand_base = 1\n}")]).hcl()).unwrap();
     workspace.plan().await.unwrap().has_changes().warns(&["Change the share of Spot Instances in pool elastic"]);
 

@@ -5,18 +5,26 @@ use acceptance_tests::terraform::{Kind, Workspace};
 
 use super::pools::{ONE_ZONE, TWO_ZONES, apply, assert_healthy, autoscaling, cluster, instances, pool, scaling};
 use crate::harness::configuration::Configuration;
-use crate::harness::world::World;
+use crate::harness::world::{Cloud, World};
 
 fn only_pool(world: &World, name: &str, lines: &[&str]) -> Configuration {
-    cluster(world, &[&pool(name, lines)]).with_cluster(|it| it.workers = 0)
+    let start_of_zones = if world.cloud() == Cloud::Gcp { "us-east4-" } else { "us-east-1" };
+    cluster(world, &[&pool(name, lines).replace("us-east-1", start_of_zones)]).with_cluster(|it| it.workers = 0)
 }
 
 /// Returns a cluster whose pool `w` the cluster autoscaler has grown from no node to one in each of two zones.
 async fn autoscaled(world: &World, kind: Kind) -> Workspace {
     let workspace = world.workspace(kind, &only_pool(world, "w", &[TWO_ZONES, &autoscaling(0, 6)]));
     workspace.apply().await.unwrap().succeeds();
-    let grow = "scaling.set_desired_capacity(AutoScalingGroupName=group['AutoScalingGroupName'], DesiredCapacity=1)";
-    scaling(world, &format!("for group in groups('w'): {grow}")).await;
+    if world.cloud() == Cloud::Gcp {
+        for group in world.inventory().await.of("instance-group-manager") {
+            let path = format!("{}/instanceGroupManagers/{}/resize?size=1", group.region, group.name);
+            world.gcp().call("POST", &path, &serde_json::Value::Null).unwrap();
+        }
+    } else {
+        let grow = "scaling.set_desired_capacity(AutoScalingGroupName=group['AutoScalingGroupName'], DesiredCapacity=1)";
+        scaling(world, &format!("for group in groups('w'): {grow}")).await;
+    }
     let ready = async {
         while instances(world, "w").await.iter().filter(|id| world.nodes().unwrap().is_ready(id)).count() < 2 {
             tokio::time::sleep(std::time::Duration::from_millis(500)).await;
@@ -39,19 +47,19 @@ async fn keeps_two_workers(world: &World, workspace: &Workspace, name: &str, zon
     assert_healthy(world, workspace, 3).await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud, groups, slow)]
 async fn a_renamed_pool_keeps_its_size(kind: Kind) {
     let world = World::start().await;
     keeps_two_workers(&world, &autoscaled(&world, kind).await, "x", TWO_ZONES).await;
 }
 
-#[acceptance(slow)]
+#[acceptance(every_cloud, groups, slow)]
 async fn a_pool_keeps_its_size_in_other_zones(kind: Kind) {
     let world = World::start().await;
     keeps_two_workers(&world, &autoscaled(&world, kind).await, "w", r#"zones = ["us-east-1b", "us-east-1c"]"#).await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud, groups)]
 async fn a_pool_that_gets_autoscaling_keeps_its_size(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &only_pool(&world, "w", &[ONE_ZONE, "count = 2"]));

@@ -178,7 +178,7 @@ async fn a_spot_pool_loses_half_of_its_nodes_during_an_upgrade(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn converts_imports_and_removes_pools(kind: Kind) {
     let world = World::start().await;
     let plain = cluster(&world, &[&pool("web", &["count = 2"])]);

@@ -27,7 +27,7 @@ pub(super) fn autoscaling(min: u32, max: u32) -> String {
 
 /// Returns a cluster with one control-plane node, one worker in `general`, and these lines.
 pub(super) fn cluster(world: &World, lines: &[&str]) -> Configuration {
-    Configuration::cluster(world.cidr()).with_cluster(|it| {
+    world.cluster().with_cluster(|it| {
         (it.control_plane, it.workers) = (1, 1);
         it.extra = format!("cloud_integration = true\n{}", lines.join("\n"));
     })

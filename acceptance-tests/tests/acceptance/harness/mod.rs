@@ -6,6 +6,7 @@ mod command_output;
 pub(crate) mod configuration;
 pub(crate) mod engine;
 pub(crate) mod imports;
+mod out_of_band;
 pub(crate) mod policies;
 pub(crate) mod signals;
 pub(crate) mod world;

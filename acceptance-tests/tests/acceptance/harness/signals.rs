@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use acceptance_tests::terraform::{Outcome, Workspace, process};
-use sandbox::ledger::Matcher;
+use sandbox::ledger::{Matcher, Trigger};
 use tokio::sync::{oneshot, watch};
 
 use super::world::World;
@@ -69,7 +69,7 @@ impl World {
         workspace: &Workspace,
         arguments: &[&str],
         signal: Signal,
-        at: Matcher,
+        at: impl Trigger,
     ) -> (Outcome, Option<Sent>) {
         let (terraform, mut started) = watch::channel(None);
         let (sent, was_sent) = oneshot::channel();

@@ -8,8 +8,7 @@ use acceptance_tests::terraform::workspace::Install;
 use acceptance_tests::terraform::{Kind, Tool, Workspace};
 use sandbox::ledger::{Call, Ledger, Outcome, Plane};
 use sandbox::nodes::NodeHost;
-use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean};
-use serde_json::{Value as Json, json};
+use sandbox::{DiskImageSize, Object, Sandbox, SandboxConfig, digitalocean, gcp};
 
 use super::assertions;
 use super::configuration::Configuration;
@@ -29,6 +28,7 @@ pub(crate) enum Cloud {
     Aws,
     DigitalOcean,
     Docker,
+    Gcp,
 }
 
 tokio::task_local! {
@@ -37,8 +37,8 @@ tokio::task_local! {
 
 impl Cloud {
     /// Runs a test on this cloud. `#[acceptance]` calls it.
-    pub(crate) async fn select(self, test: Pin<Box<dyn Future<Output = ()>>>) {
-        SELECTED.scope(self, test).await;
+    pub(crate) fn run(self, test: Pin<Box<dyn Future<Output = ()>>>) {
+        tokio::runtime::Runtime::new().unwrap().block_on(SELECTED.scope(self, test));
     }
 
     /// Returns the cloud of the running test.
@@ -50,12 +50,15 @@ impl Cloud {
 /// A cloud with nodes for one test. It is deleted when the value is dropped.
 pub(crate) struct World {
     stage: Stage,
+    /// Whether Terraform gets the credentials of all clouds in the sandbox of AWS.
+    has_all_clouds: bool,
 }
 
 enum Stage {
     Aws(Sandbox),
     DigitalOcean(digitalocean::Sandbox),
     Docker(Engine),
+    Gcp(gcp::Sandbox),
 }
 
 /// The existing cloud resources.
@@ -67,6 +70,16 @@ pub(crate) fn tool(kind: Kind) -> Tool {
 }
 
 impl World {
+    fn new(stage: Stage) -> Self {
+        Self { stage, has_all_clouds: false }
+    }
+
+    /// Starts AWS, DigitalOcean and Google Cloud. Configurations default to AWS.
+    pub(crate) async fn start_on_all_clouds() -> Self {
+        test_support::tool("google-discovery", "google-discovery");
+        Self { has_all_clouds: true, ..Self::start_on(Cloud::Aws).await }
+    }
+
     /// Starts the cloud of the running test.
     pub(crate) async fn start() -> Self {
         Self::start_on(Cloud::selected()).await
@@ -76,7 +89,7 @@ impl World {
     pub(crate) async fn start_with(config: SandboxConfig) -> Self {
         // Without Talos' own library, the simulated nodes accept more configs.
         test_support::tool("machinery", "machinery");
-        Self { stage: Stage::Aws(Sandbox::start(config).await.unwrap()) }
+        Self::new(Stage::Aws(Sandbox::start(config).await.unwrap()))
     }
 
     /// Starts a cloud of this type.
@@ -85,9 +98,14 @@ impl World {
             Cloud::Aws => Self::start_with(SandboxConfig { disk_images: DiskImageSize::Small, ..SandboxConfig::default() }).await,
             Cloud::DigitalOcean => {
                 test_support::tool("machinery", "machinery");
-                Self { stage: Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Config::default()).await.unwrap()) }
+                Self::new(Stage::DigitalOcean(digitalocean::Sandbox::start(digitalocean::Config::default()).await.unwrap()))
             }
-            Cloud::Docker => Self { stage: Stage::Docker(Engine::open()) },
+            Cloud::Gcp => {
+                test_support::tool("machinery", "machinery");
+                test_support::tool("google-discovery", "google-discovery");
+                Self::new(Stage::Gcp(gcp::Sandbox::start(gcp::Config::default()).await.unwrap()))
+            }
+            Cloud::Docker => Self::new(Stage::Docker(Engine::open())),
         }
     }
 
@@ -110,6 +128,26 @@ impl World {
         }
     }
 
+    /// Returns the cloud that configurations default to.
+    pub(crate) fn cloud(&self) -> Cloud {
+        match self.stage {
+            Stage::Aws(_) => Cloud::Aws,
+            Stage::DigitalOcean(_) => Cloud::DigitalOcean,
+            Stage::Docker(_) => Cloud::Docker,
+            Stage::Gcp(_) => Cloud::Gcp,
+        }
+    }
+
+    /// Returns Google Cloud. Panics if it does not run.
+    pub(crate) fn gcp(&self) -> &gcp::Sandbox {
+        if let Stage::Gcp(sandbox) = &self.stage { sandbox } else { self.aws().gcp() }
+    }
+
+    /// Returns DigitalOcean. Panics if it does not run.
+    pub(crate) fn digitalocean(&self) -> &digitalocean::Sandbox {
+        if let Stage::DigitalOcean(sandbox) = &self.stage { sandbox } else { self.aws().digitalocean() }
+    }
+
     /// Returns the Docker engine. Panics on other clouds.
     pub(crate) fn docker(&self) -> &Engine {
         match &self.stage {
@@ -122,6 +160,7 @@ impl World {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.ledger(),
             Stage::DigitalOcean(sandbox) => sandbox.ledger(),
+            Stage::Gcp(sandbox) => sandbox.ledger(),
             Stage::Docker(engine) => engine.way.ledger(),
         }
     }
@@ -131,6 +170,7 @@ impl World {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.nodes(),
             Stage::DigitalOcean(sandbox) => Some(sandbox.nodes()),
+            Stage::Gcp(sandbox) => Some(sandbox.nodes()),
             Stage::Docker(engine) => engine.nodes.as_ref(),
         }
     }
@@ -140,6 +180,7 @@ impl World {
         match &self.stage {
             Stage::Aws(sandbox) => sandbox.vpc_cidr().to_string(),
             Stage::DigitalOcean(sandbox) => sandbox.vpc_cidr().to_string(),
+            Stage::Gcp(sandbox) => sandbox.vpc_cidr().to_string(),
             Stage::Docker(engine) => engine.cidr(),
         }
     }
@@ -149,6 +190,7 @@ impl World {
         match &self.stage {
             Stage::Aws(_) => Configuration::region(self.cidr()),
             Stage::DigitalOcean(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "digitalocean".to_owned()),
+            Stage::Gcp(_) => Configuration::region(self.cidr()).with(|it| it.provider_type = "gcp".to_owned()),
             Stage::Docker(engine) => engine.region(),
         }
     }
@@ -156,7 +198,7 @@ impl World {
     /// Returns a configuration with a region, and a cluster with three control-plane nodes and two workers.
     pub(crate) fn cluster(&self) -> Configuration {
         match &self.stage {
-            Stage::Aws(_) | Stage::DigitalOcean(_) => self.region().with_cluster(|_| ()),
+            Stage::Aws(_) | Stage::DigitalOcean(_) | Stage::Gcp(_) => self.region().with_cluster(|_| ()),
             Stage::Docker(_) => self.region().with(|it| it.cluster = Some(Engine::cluster())),
         }
     }
@@ -169,12 +211,14 @@ impl World {
     /// Returns a directory with this configuration.
     pub(crate) fn workspace(&self, kind: Kind, configuration: &Configuration) -> Workspace {
         let env = match &self.stage {
+            Stage::Aws(sandbox) if self.has_all_clouds => sandbox.env_of_all_clouds(),
             Stage::Aws(sandbox) => sandbox.env(),
             Stage::DigitalOcean(sandbox) => sandbox.env(),
+            Stage::Gcp(sandbox) => sandbox.env(),
             Stage::Docker(engine) => engine.env(),
         };
         let mut workspace = Workspace::new(tool(kind), Install::Override, env).unwrap();
-        if matches!(self.stage, Stage::Aws(_)) {
+        if self.cloud() != Cloud::Docker {
             workspace.set("SSL_CERT_FILE", TRUSTED_CA);
         }
         if self.nodes().is_none() {
@@ -186,39 +230,8 @@ impl World {
 
     /// Returns the provider's setting for the Image Factory of the sandbox.
     pub(crate) fn image_factory_setting(&self) -> String {
-        let host =
-            if let Stage::DigitalOcean(sandbox) = &self.stage { sandbox.image_factory() } else { self.aws().image_factory() };
+        let host = if self.cloud() == Cloud::Gcp { self.gcp().image_factory() } else { self.digitalocean().image_factory() };
         format!("image_factory = \"{host}\"")
-    }
-
-    /// Deletes an instance out of band.
-    pub(crate) async fn terminate_instance(&self, id: &str) {
-        match &self.stage {
-            Stage::DigitalOcean(sandbox) => drop(sandbox.call("DELETE", &format!("/v2/droplets/{id}"), &Json::Null).unwrap()),
-            _ => assertions::ec2(self, &format!("terminate_instances(InstanceIds=['{id}'])")).await,
-        }
-    }
-
-    /// Stops an instance out of band.
-    pub(crate) async fn stop_instance(&self, id: &str) {
-        match &self.stage {
-            Stage::DigitalOcean(sandbox) => {
-                sandbox.call("POST", &format!("/v2/droplets/{id}/actions"), &json!({ "type": "power_off" })).unwrap();
-            }
-            _ => assertions::ec2(self, &format!("stop_instances(InstanceIds=['{id}'])")).await,
-        }
-    }
-
-    /// Deletes the API load balancer of the cluster out of band.
-    pub(crate) async fn delete_api_load_balancer(&self) {
-        let inventory = self.inventory().await;
-        let id = &inventory.of("load-balancer").into_iter().find(|balancer| balancer.name.contains("-api")).unwrap().id;
-        match &self.stage {
-            Stage::DigitalOcean(sandbox) => {
-                drop(sandbox.call("DELETE", &format!("/v2/load_balancers/{id}"), &Json::Null).unwrap());
-            }
-            _ => assertions::balancers(self, &format!("elb.delete_load_balancer(LoadBalancerArn='{id}')")).await,
-        }
     }
 
     /// Runs a Python script with boto3, for out-of-band changes. Returns its output.
@@ -236,6 +249,7 @@ impl World {
         Inventory(match &self.stage {
             Stage::Aws(sandbox) => sandbox.inventory().await.unwrap(),
             Stage::DigitalOcean(sandbox) => sandbox.inventory(),
+            Stage::Gcp(sandbox) => sandbox.inventory(),
             Stage::Docker(engine) => engine.way.inventory(&engine.environment()).await.unwrap(),
         })
     }
@@ -244,7 +258,7 @@ impl World {
     pub(crate) async fn node_ids(&self) -> BTreeSet<String> {
         let inventory = self.inventory().await;
         match &self.stage {
-            Stage::Aws(_) | Stage::DigitalOcean(_) => inventory.machines(),
+            Stage::Aws(_) | Stage::DigitalOcean(_) | Stage::Gcp(_) => inventory.machines(),
             Stage::Docker(engine) => {
                 let addresses = inventory.of("machine").into_iter().filter_map(|machine| machine.tags.get(ADDRESS));
                 addresses.filter_map(|address| engine.node_at(address)).collect()
@@ -265,9 +279,13 @@ impl World {
     pub(crate) async fn assert_empty(&self) {
         self.assert_valid_nodes();
         let inventory = self.inventory().await;
-        if let Stage::DigitalOcean(sandbox) = &self.stage {
-            assert_eq!(sandbox.violations(), Vec::<String>::new());
-        }
+        let violations = match &self.stage {
+            Stage::Aws(sandbox) => [sandbox.digitalocean().violations(), sandbox.gcp().violations()].concat(),
+            Stage::DigitalOcean(sandbox) => sandbox.violations(),
+            Stage::Docker(_) => Vec::new(),
+            Stage::Gcp(sandbox) => sandbox.violations(),
+        };
+        assert_eq!(violations, Vec::<String>::new());
         assert!(inventory.0.is_empty(), "resources are left in the cloud: {:#?}", inventory.0);
     }
 
@@ -303,6 +321,9 @@ impl Inventory {
 /// Returns whether a request is meant to change something.
 pub(crate) fn is_change(call: &Call) -> bool {
     match call.plane {
+        Plane::Cloud if call.detail["Path"].is_string() && call.action.contains('.') => {
+            ![".get", ".list", ".aggregatedList", ".access", ".wait"].iter().any(|verb| call.action.contains(verb))
+        }
         Plane::Cloud => !["Describe", "Get", "List", "Head", "Assume", "Decode", "GET ", "HEAD "]
             .iter()
             .any(|verb| call.action.starts_with(verb)),

@@ -66,7 +66,7 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     assert!(tagged("volume").is_empty() && tagged("load-balancer").is_empty());
     assert_eq!(["elb", "internal-elb"].map(|role| assertions::subnets_with_role(&inventory, role).len()), [3, 0]);
 
-    assert_eq!(cluster(&workspace).await["ecr_credentials"], true);
+    assert_eq!(cluster(&workspace).await["registry_credentials"], true);
     for id in inventory.machines() {
         let config = assertions::parsed_config(&world.nodes().unwrap().config(&id).unwrap());
         let provider = &config["KubeCredentialProviderConfig"]["configuration"]["providers"][0];
@@ -87,7 +87,7 @@ async fn initializes_nodes_and_follows_the_kubernetes_version(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn drained_nodes_are_excluded_from_the_load_balancers_of_services(kind: Kind) {
     const LABEL: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
     let world = World::start().await;
@@ -106,7 +106,7 @@ async fn drained_nodes_are_excluded_from_the_load_balancers_of_services(kind: Ki
     assert_eq!(label().await, Json::Null);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn instance_profiles_change_in_place(kind: Kind) {
     const BOUNDARY: &str = "arn:aws:iam::123456789012:policy/boundary";
     let world = World::start().await;
@@ -130,8 +130,9 @@ async fn instance_profiles_change_in_place(kind: Kind) {
     world.run_boto3(&script).await;
     workspace.plan().await.unwrap().has_changes();
 
-    let own =
-        format!("worker_instance_profile = \"nodes\"\n  permissions_boundary = \"{BOUNDARY}\"\n  tags = {{ team = \"a\" }}");
+    let own = format!(
+        "aws {{\nworker_instance_profile = \"nodes\"\n  permissions_boundary = \"{BOUNDARY}\"\n}}\n  tags = {{ team = \"a\" }}"
+    );
     workspace.write("main.tf", &configuration(&world, &own).hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     assert_eq!(profiles(&world).await, json!({ "control-plane": managed["control-plane"], "worker": "nodes" }));
@@ -146,9 +147,9 @@ async fn instance_profiles_change_in_place(kind: Kind) {
     let imported = workspace.copy().unwrap();
     import_region_and_cluster(&imported).await;
     imported.plan().await.unwrap().is_empty_plan();
-    assert_eq!(cluster(&imported).await["permissions_boundary"], BOUNDARY);
+    assert_eq!(cluster(&imported).await["aws"]["permissions_boundary"], BOUNDARY);
 
-    let both = "control_plane_instance_profile = \"nodes\"\n  worker_instance_profile = \"nodes\"";
+    let both = "aws {\ncontrol_plane_instance_profile = \"nodes\"\n  worker_instance_profile = \"nodes\"\n}";
     imported.write("main.tf", &configuration(&world, both).hcl()).unwrap();
     imported.apply().await.unwrap().succeeds();
     assert_eq!(profiles(&world).await, json!({ "control-plane": "nodes", "worker": "nodes" }));
@@ -183,7 +184,7 @@ claim = [{{'Key': 'kubernetes.io/created-for/pvc/' + key, 'Value': value}} for k
 for size, tags in [(64, tags + claim), (8, [{{'Key': 'kubernetes.io/cluster/other', 'Value': 'owned'}}])]:
     ec2.create_volume(AvailabilityZone=subnet['AvailabilityZone'], Size=size, TagSpecifications=specification('volume', tags))
 ",
-        group = cluster["security_group_id"]
+        group = cluster["anchor_id"]
     );
     world.run_boto3(&script).await;
 }

@@ -39,7 +39,7 @@ async fn is_enabled(world: &World, workspace: &Workspace) {
 }
 
 /// With Talos v1.13, the issuers are an argument of the API server.
-#[acceptance]
+#[acceptance(slow)]
 async fn enables_it_in_place_and_destroys_all_but_volumes(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, "v1.13.9", false));

@@ -21,7 +21,7 @@ fn configuration(world: &World, extra: &str) -> Configuration {
 
 /// Creates a role with the trust policy of the module `pod-role` for the service account `backup` in the namespace `velero`.
 pub(crate) async fn create_role(world: &World, cluster: &Json) {
-    let provider = cluster["oidc_provider_arn"].as_str().unwrap();
+    let provider = cluster["oidc_provider_id"].as_str().unwrap();
     let issuer = provider.split_once("oidc-provider/").unwrap().1;
     let policy = format!(
         "{{'Version': '2012-10-17', 'Statement': [{{'Effect': 'Allow', 'Action': 'sts:AssumeRoleWithWebIdentity', \
@@ -68,7 +68,7 @@ async fn pods_assume_roles(kind: Kind) {
     // An apply restores what security tools block, and what somebody has deleted.
     let issuer = created["oidc_issuer_url"].as_str().unwrap();
     let bucket = issuer.trim_start_matches("https://").split('.').next().unwrap();
-    let provider = created["oidc_provider_arn"].as_str().unwrap();
+    let provider = created["oidc_provider_id"].as_str().unwrap();
     let all = "{name: True for name in ['BlockPublicAcls', 'IgnorePublicAcls', 'BlockPublicPolicy', 'RestrictPublicBuckets']}";
     let block = format!("boto3.client('s3').put_public_access_block(Bucket='{bucket}', PublicAccessBlockConfiguration={all})");
     let delete = format!("boto3.client('iam').delete_open_id_connect_provider(OpenIDConnectProviderArn='{provider}')");
@@ -85,7 +85,7 @@ async fn pods_assume_roles(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
     let world = World::start().await;
     world.aws().set_public_buckets_blocked(true);
@@ -109,7 +109,7 @@ async fn accounts_without_public_buckets_use_another_web_server(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     let world = World::start().await;
     // An import does not find pools without nodes.
@@ -120,8 +120,14 @@ async fn imports_the_issuer_with_the_cluster(kind: Kind) {
     import_region_and_cluster(&second).await;
     second.plan().await.unwrap().is_empty_plan();
     let imported = cluster(&second).await;
-    let attributes =
-        ["cloud_integration", "cloud_cluster_id", "ecr_credentials", "oidc_issuer_url", "oidc_provider_arn", "oidc_documents"];
+    let attributes = [
+        "cloud_integration",
+        "cloud_cluster_id",
+        "registry_credentials",
+        "oidc_issuer_url",
+        "oidc_provider_id",
+        "oidc_documents",
+    ];
     for attribute in attributes {
         assert_eq!(imported[attribute], created[attribute], "{attribute}");
     }

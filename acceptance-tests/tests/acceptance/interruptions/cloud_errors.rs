@@ -7,21 +7,25 @@ use sandbox::ledger::{Fault, Injection, Matcher};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
-use crate::harness::world::World;
+use crate::harness::world::{Cloud, World};
 
 async fn resumes_with_a_higher_quota(kind: Kind, lifecycle: &str) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr()).with_cluster(|cluster| cluster.extra = lifecycle.to_owned());
+    let configuration = world.cluster().with_cluster(|cluster| cluster.extra = lifecycle.to_owned());
     let workspace = world.workspace(kind, &configuration);
 
-    world.aws().set_instance_quota(Some(3));
-    workspace.apply().await.unwrap().fails().says(&["VcpuLimitExceeded", "current vCPU limit of 6"]);
+    world.set_instance_quota(Some(3));
+    workspace.apply().await.unwrap().fails().says(match world.cloud() {
+        Cloud::DigitalOcean => &["exceed your droplet limit"],
+        Cloud::Gcp => &["Quota 'INSTANCES' exceeded"],
+        _ => &["VcpuLimitExceeded", "current vCPU limit of 6"],
+    });
     let kept = world.inventory().await.machines();
     assert_eq!(kept.len(), 3, "three instances exist after the error");
     let cluster = workspace.attributes("inferadb_cluster.demo").await.unwrap();
     assert_eq!(cluster["status"], "unfinished", "the state has the unfinished cluster: {cluster}");
 
-    world.aws().set_instance_quota(None);
+    world.set_instance_quota(None);
     workspace.plan().await.unwrap().has_changes().warns(&[
         "This apply resumes the creation of `inferadb_cluster`",
         "Terraform shows a replacement because the creation failed",
@@ -38,7 +42,7 @@ async fn resumes_with_a_higher_quota(kind: Kind, lifecycle: &str) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud)]
 async fn resumes_after_a_quota_error(kind: Kind) {
     resumes_with_a_higher_quota(kind, "").await;
 }
@@ -48,17 +52,17 @@ async fn resumes_after_a_quota_error_with_create_before_destroy(kind: Kind) {
     resumes_with_a_higher_quota(kind, "lifecycle {\n    create_before_destroy = true\n  }").await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_the_creation_of_a_protected_cluster(kind: Kind) {
     let world = World::start().await;
-    let configuration = Configuration::cluster(world.cidr());
+    let configuration = world.cluster();
     let protected = configuration.clone().with_cluster(|cluster| cluster.extra = "deletion_protection = true".to_owned());
     let workspace = world.workspace(kind, &protected);
-    world.aws().set_instance_quota(Some(3));
+    world.set_instance_quota(Some(3));
     workspace.apply().await.unwrap().fails();
     let kept = world.inventory().await.machines();
 
-    world.aws().set_instance_quota(None);
+    world.set_instance_quota(None);
     workspace.apply().await.unwrap().succeeds();
     assert!(world.inventory().await.machines().is_superset(&kept));
     workspace.destroy().await.unwrap().fails().says(&["is protected from deletion"]);
@@ -69,10 +73,10 @@ async fn resumes_the_creation_of_a_protected_cluster(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn destroys_a_cluster_that_is_protected_but_unfinished(kind: Kind) {
     let world = World::start().await;
-    let protected = Configuration::cluster(world.cidr()).with_cluster(|cluster| {
+    let protected = world.cluster().with_cluster(|cluster| {
         (cluster.control_plane, cluster.workers) = (1, 0);
         cluster.extra = "deletion_protection = true".to_owned();
     });
@@ -88,11 +92,11 @@ async fn destroys_a_cluster_that_is_protected_but_unfinished(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud, slow)]
 async fn destroys_everything_after_a_quota_error(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
-    world.aws().set_instance_quota(Some(3));
+    let workspace = world.workspace(kind, &world.cluster());
+    world.set_instance_quota(Some(3));
     workspace.apply().await.unwrap().fails();
     assert_eq!(world.inventory().await.machines().len(), 3);
     workspace.destroy().await.unwrap().succeeds();
@@ -118,10 +122,10 @@ async fn shows_the_clouds_message_for_a_missing_permission(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_a_tainted_cluster(kind: Kind) {
     let world = World::start().await;
-    let workspace = world.workspace(kind, &Configuration::cluster(world.cidr()));
+    let workspace = world.workspace(kind, &world.cluster());
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();
     let before = world.inventory().await;

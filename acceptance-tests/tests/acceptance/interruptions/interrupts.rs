@@ -38,12 +38,12 @@ async fn stops_within_two_seconds_during_the_creation_of_instances(kind: Kind) {
     stops_quickly_and_resumes((kind, Cloud::Aws), Matcher::cloud("ec2", "RunInstances").after(2)).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn stops_within_two_seconds_after_the_bootstrap(kind: Kind) {
     stops_quickly_and_resumes((kind, Cloud::Aws), Matcher::talos("Bootstrap")).await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn stops_within_two_seconds_during_the_creation_of_containers(kind: Kind) {
     // After the two load balancers and two nodes.
     let at = Matcher::cloud(docker_engine::SERVICE, "POST /containers/create").after(3);

@@ -1,16 +1,19 @@
 //! If Terraform or the provider is killed at any time, the next apply resumes without creating anything twice.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use acceptance_macros::acceptance;
 use acceptance_tests::terraform::{Kind, process};
-use sandbox::ledger::{Matcher, Outcome};
+use regex::Regex;
+use sandbox::ledger::{Call, Matcher, Outcome};
 
 use crate::harness::assertions;
 use crate::harness::configuration::Configuration;
 use crate::harness::imports::import_as_printed;
 use crate::harness::signals::Signal;
-use crate::harness::world::{Cloud, World};
+use crate::harness::world::{Cloud, World, is_change};
 
 /// Maximum time until the provider stops after Terraform was killed.
 const PROVIDER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -98,6 +101,50 @@ async fn resumes_after_kills(
         workspace.destroy().await.unwrap().succeeds();
         world.assert_empty().await;
     }
+}
+
+/// Kills each apply at its first change that no apply was killed at, until one completes.
+#[acceptance(every_cloud, slow)]
+async fn resumes_after_a_kill_at_every_change(kind: Kind) {
+    let world = World::start().await;
+    let configuration = world.backup().with_cluster(|it| (it.control_plane, it.workers) = (1, 1));
+    let workspace = world.workspace(kind, &configuration);
+    workspace.apply().await.unwrap().succeeds();
+    let expected = world.inventory().await.counts();
+    workspace.destroy().await.unwrap().succeeds();
+
+    let (killed, mut machines) = (Arc::new(Mutex::new(BTreeSet::new())), BTreeSet::new());
+    let random = Regex::new("[0-9a-f]{6,}").unwrap();
+    for run in 1.. {
+        assert!(run < 300, "the applies make no progress");
+        let (killed, mut counts, random) = (Arc::clone(&killed), BTreeMap::new(), random.clone());
+        let is_new = move |call: &Call| {
+            if !is_change(call) || matches!(call.outcome, Outcome::Failed(_)) {
+                return false;
+            }
+            let names =
+                ["Name", "GroupName", "CidrBlock", "Bucket", "Key"].map(|it| call.detail[it].as_str().unwrap_or_default());
+            let change = format!("{} {}", call.action, random.replace_all(&names.concat(), ""));
+            let count = *counts.entry(change.clone()).and_modify(|count| *count += 1).or_insert(1);
+            killed.lock().unwrap().insert((change.clone(), count)).then(|| eprintln!("apply {run}: {change} ({count})")).is_some()
+        };
+        let (outcome, sent) =
+            world.signal_at(&workspace, &["apply", "-json", "-auto-approve"], Signal::KillProvider, is_new).await;
+        machines.extend(world.inventory().await.machines());
+        match (sent, outcome.code) {
+            (Some(_), _) => {}
+            (None, Some(0)) => break,
+            // The provider was killed after it had finished a resource.
+            (None, _) => import_as_printed(&workspace, &outcome).await,
+        }
+    }
+    assert!(killed.lock().unwrap().len() > 10);
+    assert_eq!(world.inventory().await.counts(), expected, "each resource exists once");
+    assert_eq!(machines.len(), 2, "no instance was created twice: {machines:?}");
+    assertions::one_etcd_cluster(&world).await;
+    workspace.plan().await.unwrap().is_empty_plan();
+    workspace.destroy().await.unwrap().succeeds();
+    world.assert_empty().await;
 }
 
 fn even(point: usize) -> bool {

@@ -43,7 +43,7 @@ async fn reverts_a_replacement_that_was_killed_after_a_node_left_etcd(kind: Kind
     reverts_after_a_node_left_etcd(kind, kill).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn reverts_a_replacement_that_failed_after_a_node_left_etcd(kind: Kind) {
     let fail = async |world: &World, workspace: &Workspace| {
         let denied = world.aws().deny("ec2", "TerminateInstances");
@@ -83,14 +83,14 @@ async fn moves_dead_workers_to_another_zone(kind: Kind) {
     is_complete(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn gives_dead_workers_another_machine_type(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["a", "large", "one"]).await;
     assert!(world.inventory().await.machines().is_disjoint(&dead));
     is_complete(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn dead_workers_do_not_hold_up_a_change_of_tags(kind: Kind) {
     let (world, workspace, dead) = change_with_dead_workers(kind, ["a", "small", "two"]).await;
     let inventory = world.inventory().await;
@@ -99,7 +99,7 @@ async fn dead_workers_do_not_hold_up_a_change_of_tags(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan().warns(&["w-0", "w-1"]);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn does_not_upgrade_nodes_that_it_replaces(kind: Kind) {
     let world = World::start().await;
     let configuration = |talos: &str, machine_type: &str| {

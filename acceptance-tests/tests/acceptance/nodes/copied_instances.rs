@@ -30,7 +30,7 @@ async fn copy(world: &World, instance: &str) -> BTreeSet<String> {
     copies.split(',').map(str::to_owned).collect()
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn copies_are_reported_and_left_alone(kind: Kind) {
     let world = World::start().await;
     let configuration = Configuration::cluster(world.cidr()).with_cluster(|it| {

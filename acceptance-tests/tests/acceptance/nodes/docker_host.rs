@@ -36,7 +36,7 @@ async fn a_removed_control_plane_container_is_recreated_on_its_disks(kind: Kind)
     world.assert_empty().await;
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn a_stopped_container_is_started(kind: Kind) {
     let world = World::start_on(Cloud::Docker).await;
     let workspace = world.workspace(kind, &small_cluster(&world));
@@ -55,14 +55,14 @@ async fn a_stopped_container_is_started(kind: Kind) {
 }
 
 /// The new container has the hostname of the lost one, and so its Kubernetes node.
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn a_recreated_worker_is_not_cordoned(kind: Kind) {
     let (world, older, _) = World::before_a_talos_upgrade_on_docker().await;
     recreates_a_cordoned_worker(kind, &world, &older.with_cluster(|it| (it.control_plane, it.workers) = (1, 1))).await;
 }
 
 /// With Talos v1.14.1, the new node has the address of the lost one, but another name.
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn a_recreated_worker_leaves_no_kubernetes_node_behind(kind: Kind) {
     let world = World::start_on(Cloud::Docker).await;
     recreates_a_cordoned_worker(kind, &world, &small_cluster(&world)).await;

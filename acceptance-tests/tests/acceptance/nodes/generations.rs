@@ -56,7 +56,7 @@ async fn a_killed_replacement_is_not_repeated(kind: Kind) {
     }
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn replaces_a_container(kind: Kind) {
     let world = World::start_on(Cloud::Docker).await;
     let workspace = world.workspace(kind, &with_generations(&world, ""));

@@ -175,7 +175,7 @@ impl Replay {
     }
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn reverts_two_changes_after_the_only_member_has_left(kind: Kind) {
     let mut replay = Replay::create(kind, 1, 1).await;
     replay.apply(&["control-plane zones", "reboot patch"], Some(Operation::LeaveEtcd)).await;

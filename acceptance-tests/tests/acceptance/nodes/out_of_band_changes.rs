@@ -26,7 +26,7 @@ async fn assert_repaired(world: &World, workspace: &Workspace) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(every_cloud, slow)]
 async fn recreates_a_terminated_worker(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
@@ -45,7 +45,7 @@ async fn recreates_a_terminated_worker_with_a_changed_config(kind: Kind) {
     assert_repaired(&world, &workspace).await;
 }
 
-#[acceptance(every_cloud)]
+#[acceptance(every_cloud, slow)]
 async fn starts_a_stopped_worker(kind: Kind) {
     let world = World::start().await;
     let (workspace, instance) = create_cluster(kind, &world).await;
@@ -83,7 +83,7 @@ async fn recreates_a_terminated_control_plane_node_before_others_reboot(kind: Ki
     assert_repaired(&world, &workspace).await;
 }
 
-#[acceptance(every_cloud)]
+#[acceptance(every_cloud, slow)]
 async fn recreates_a_deleted_api_load_balancer(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| it.extra = "credentials_in_state = true".to_owned());
@@ -119,7 +119,7 @@ async fn refuses_to_repair_a_lost_quorum_but_allows_a_destroy(kind: Kind) {
         world.terminate_instance(instance).await;
     }
     // Drift that the apply cannot repair either.
-    let group = cluster["security_group_id"].as_str().unwrap();
+    let group = cluster["anchor_id"].as_str().unwrap();
     let tag = "inferadb.com/deletion-protection";
     assertions::ec2(&world, &format!("delete_tags(Resources=['{group}'], Tags=[{{'Key': '{tag}'}}])")).await;
     let lost = workspace.apply().await.unwrap().fails();

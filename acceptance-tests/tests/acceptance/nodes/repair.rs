@@ -48,7 +48,7 @@ async fn replaces_an_unhealthy_worker(kind: Kind) {
     replaces_an_unhealthy_node(kind, "general-0").await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn replaces_an_unhealthy_control_plane_node(kind: Kind) {
     replaces_an_unhealthy_node(kind, "control-plane-1").await;
 }
@@ -69,7 +69,7 @@ async fn replaces_nothing_if_several_nodes_are_unhealthy(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn a_node_that_rebooted_as_a_learner_joins_etcd_again(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster());
@@ -109,7 +109,7 @@ async fn replaces_a_container_that_can_never_vote_in_etcd(kind: Kind) {
 }
 
 /// Terraform plans again during the apply, and the second plan must be the same.
-#[acceptance]
+#[acceptance(slow)]
 async fn nodes_that_fail_after_the_plan_are_in_the_next_one(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster().with_cluster(|it| it.control_plane = 1);

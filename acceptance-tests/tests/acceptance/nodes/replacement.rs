@@ -33,9 +33,9 @@ pub(super) async fn is_complete(world: &World, workspace: &Workspace) {
 pub(super) fn surge(calls: &[Call], before: usize) -> usize {
     let (mut existing, mut most) = (before, before);
     for call in calls.iter().filter(|call| was_applied(call)) {
-        if ["RunInstances", "POST /v2/droplets"].contains(&call.action.as_str()) {
+        if ["RunInstances", "POST /v2/droplets", "instances.insert"].contains(&call.action.as_str()) {
             existing += 1;
-        } else if ["TerminateInstances", "DELETE /v2/droplets/{droplet_id}"].contains(&call.action.as_str()) {
+        } else if ["TerminateInstances", "DELETE /v2/droplets/{droplet_id}", "instances.delete"].contains(&call.action.as_str()) {
             existing -= 1;
         }
         most = most.max(existing);

@@ -46,9 +46,9 @@ async fn resizes_the_control_plane(kind: Kind, cloud: Cloud) {
     world.assert_empty().await;
 }
 
-#[acceptance]
-async fn resizes_the_control_plane_on_aws(kind: Kind) {
-    resizes_the_control_plane(kind, Cloud::Aws).await;
+#[acceptance(every_cloud, slow)]
+async fn resizes_the_control_plane_in_the_sandbox(kind: Kind) {
+    resizes_the_control_plane(kind, Cloud::selected()).await;
 }
 
 #[acceptance(docker, slow)]

@@ -43,7 +43,7 @@ async fn delete_groups(world: &World, ids: &str) {
     world.run_boto3(&script).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn anchors_of_clusters_in_other_networks_are_ignored(kind: Kind) {
     const SCRIPT: &str = r#"
 real = groups["inferadb test-nyc1-demo nodes"]
@@ -60,7 +60,7 @@ forge("inferadb test-nyc1-next nodes", real, {"inferadb.com/name": "next", "infe
     let (reader, outcome) = read(&world, kind, CLUSTER).await;
     outcome.succeeds();
     let found = reader.attributes("data.inferadb_cluster.demo").await.unwrap();
-    for attribute in ["security_group_id", "oidc_provider_arn", "endpoint"] {
+    for attribute in ["anchor_id", "oidc_provider_id", "endpoint"] {
         assert_eq!(found[attribute], created[attribute], "{attribute}");
     }
     assert!(credentials(&workspace, "kubeconfig").await.contains(created["endpoint"].as_str().unwrap()));

@@ -73,7 +73,7 @@ async fn imports_scales_and_destroys(kind: Kind) {
     {
         assert_eq!(imported[attribute], created[attribute], "{attribute}");
     }
-    assert_eq!(imported["security_group_id"], created["security_group_id"]);
+    assert_eq!(imported["anchor_id"], created["anchor_id"]);
     assert_eq!(imported["worker_pool"][1]["machine_type"], "large");
     // The import finds one patch for all nodes, and a label instead of the pool's patch.
     assert_eq!(imported["config_patches"].as_array().unwrap().len(), 1, "{}", imported["config_patches"]);
@@ -124,7 +124,7 @@ async fn the_plan_is_empty_after_an_import_on_docker(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn imports_patches_that_were_added_after_the_creation(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -194,7 +194,7 @@ async fn imports_clusters_with_the_oldest_and_the_newest_talos(kind: Kind) {
         let first = world.workspace(kind, &configuration);
         first.apply().await.unwrap().succeeds();
         let second = first.copy().unwrap();
-        import(&second, "inferadb_region.nyc1", "test/nyc1").await;
+        import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
         import(&second, "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo").await;
         second.plan().await.unwrap().is_empty_plan();
         second.destroy().await.unwrap().succeeds();
@@ -226,15 +226,15 @@ async fn imports_custom_images_and_large_manifests(kind: Kind) {
     first.apply().await.unwrap().succeeds();
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
-    import(&second, "inferadb_cluster.demo", "test/nyc1/demo").await;
+    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
+    import(&second, "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo").await;
     second.plan().await.unwrap().is_empty_plan();
     assert_eq!(second.attributes("inferadb_cluster.demo").await.unwrap()["image"], image.as_str());
     second.destroy().await.unwrap().succeeds();
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -244,8 +244,8 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     world.aws().set_instance_quota(None);
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
-    let refused = second.run(&["import", "-no-color", "inferadb_cluster.demo", "test/nyc1/demo"]).await.unwrap();
+    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
+    let refused = second.run(&["import", "-no-color", "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo"]).await.unwrap();
     assert_eq!(refused.code, Some(1));
     let output = refused.stderr.split_whitespace().collect::<Vec<_>>().join(" ").replace("│ ", "");
     assert!(
@@ -258,7 +258,7 @@ async fn refuses_to_import_an_unfinished_cluster(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();
@@ -267,9 +267,9 @@ async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     let talosconfig = assertions::credentials(&first, "talosconfig").await;
 
     let mut second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
+    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
     let denied = world.aws().deny("ec2", "DescribeInstanceAttribute");
-    let arguments = ["import", "-no-color", "inferadb_cluster.demo", "test/nyc1/demo"];
+    let arguments = ["import", "-no-color", "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo"];
     let refused = second.run(&arguments).await.unwrap();
     assert_eq!(refused.code, Some(1));
     assert!(
@@ -288,7 +288,7 @@ async fn imports_with_a_talosconfig_if_user_data_is_denied(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn imports_a_cluster_with_a_stopped_node(kind: Kind) {
     let world = World::start().await;
     let first = world.workspace(kind, &world.cluster());
@@ -298,8 +298,8 @@ async fn imports_a_cluster_with_a_stopped_node(kind: Kind) {
     assertions::ec2(&world, &format!("stop_instances(InstanceIds=['{instance}'])")).await;
 
     let second = first.copy().unwrap();
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
-    import(&second, "inferadb_cluster.demo", "test/nyc1/demo").await;
+    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
+    import(&second, "inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo").await;
     second.plan().await.unwrap().has_changes().warns(&["Start 1 node: general-0"]);
     second.apply_plan().await.unwrap().succeeds();
     second.plan().await.unwrap().is_empty_plan();

@@ -30,7 +30,7 @@ async fn an_apply_without_state_needs_an_import(kind: Kind) {
     second.apply().await.unwrap().fails().says(&["terraform import inferadb_region.LABEL "]);
     world.assert_unchanged_since(before);
 
-    import(&second, "inferadb_region.nyc1", "test/nyc1").await;
+    import(&second, "inferadb_region.nyc1", "test/aws/us-east-1/nyc1").await;
     let before = world.ledger().newest();
     second.apply().await.unwrap().fails().says(&["terraform import inferadb_cluster.LABEL "]);
     second.destroy().await.unwrap().fails().says(&["is in use", "`demo`"]);
@@ -44,7 +44,7 @@ async fn an_apply_without_state_needs_an_import(kind: Kind) {
 }
 
 /// Other runs may refresh an outdated state, for example plans with `-lock=false`.
-#[acceptance]
+#[acceptance(slow)]
 async fn a_refresh_never_restores_deletion_protection(kind: Kind) {
     let world = World::start().await;
     let configuration = small_cluster(&world).with(|it| it.backup = Some(String::new()));

@@ -30,7 +30,7 @@ async fn a_second_state_must_import_the_region(kind: Kind) {
     second_state_must_import(kind, |world| Configuration::region(world.cidr()), "inferadb_region").await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_second_state_must_import_the_cluster(kind: Kind) {
     // Import the region, so that only the cluster is missing in the state.
     let world = World::start().await;
@@ -40,7 +40,7 @@ async fn a_second_state_must_import_the_cluster(kind: Kind) {
     let machines = world.inventory().await.machines();
 
     let second = first.copy().unwrap();
-    let import = second.run(&["import", "-no-color", "inferadb_region.nyc1", "test/nyc1"]).await.unwrap();
+    let import = second.run(&["import", "-no-color", "inferadb_region.nyc1", "test/aws/us-east-1/nyc1"]).await.unwrap();
     assert_eq!(import.code, Some(0), "{}{}", import.stdout, import.stderr);
     let id = "test/aws/us-east-1/nyc1/demo";
     second.apply().await.unwrap().fails().says(&["terraform import inferadb_cluster.", id]);

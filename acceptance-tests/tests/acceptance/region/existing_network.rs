@@ -106,7 +106,9 @@ async fn creates_changes_and_destroys(kind: Kind) {
 
     // A second state imports the region with its `network` block.
     let second = workspace.copy().unwrap();
-    for (address, id) in [("inferadb_region.nyc1", "test/nyc1"), ("inferadb_cluster.demo", "test/nyc1/demo")] {
+    for (address, id) in
+        [("inferadb_region.nyc1", "test/aws/us-east-1/nyc1"), ("inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo")]
+    {
         import(&second, address, id).await;
     }
     second.plan().await.unwrap().is_empty_plan();
@@ -136,7 +138,7 @@ print([range["CidrIp"] for rule in rules if rule.get("FromPort") == 443 for rang
     assert_eq!(world.inventory().await.0, before.0);
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_private_region_uses_the_gateways_of_an_existing_network(kind: Kind) {
     let world = World::start().await;
     let network = Network::create(&world).await;

@@ -32,7 +32,7 @@ async fn resolve(world: &World) -> String {
     addresses.first().map(ToString::to_string).unwrap_or_default()
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_region_that_serves_https_only_is_healthy(kind: Kind) {
     /// Closes the node port for HTTP, as if nothing listened on it.
     const CLOSE_HTTP: &str = r#"

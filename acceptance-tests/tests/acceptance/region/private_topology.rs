@@ -54,7 +54,9 @@ async fn creates_changes_and_destroys(kind: Kind) {
     assert!(region["subnet_ids"].as_object().unwrap().values().all(|id| internal.contains(id.as_str().unwrap())), "{region:#}");
 
     let second = workspace.copy().unwrap();
-    for (address, id) in [("inferadb_region.nyc1", "test/nyc1"), ("inferadb_cluster.demo", "test/nyc1/demo")] {
+    for (address, id) in
+        [("inferadb_region.nyc1", "test/aws/us-east-1/nyc1"), ("inferadb_cluster.demo", "test/aws/us-east-1/nyc1/demo")]
+    {
         import(&second, address, id).await;
     }
     second.plan().await.unwrap().is_empty_plan();
@@ -72,7 +74,7 @@ async fn creates_changes_and_destroys(kind: Kind) {
 }
 
 /// The load balancer leads to a control-plane node, which forwards calls to the others.
-#[acceptance]
+#[acceptance(slow)]
 async fn terraform_outside_the_network_uses_a_public_endpoint(kind: Kind) {
     const ALLOWED: &str = r#"public_endpoint = true
   kubernetes_api_allowed_cidrs = ["127.0.0.1/32"]
@@ -97,7 +99,7 @@ print([range["CidrIp"] for group in groups for rule in group["IpPermissions"] fo
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn an_apply_fails_early_without_a_route_to_the_nodes(kind: Kind) {
     let world = World::start().await;
     world.nodes().unwrap().isolate();
@@ -124,7 +126,7 @@ async fn a_killed_apply_resumes_in_a_private_region(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_private_region_changes_its_gateways_but_not_its_topology(kind: Kind) {
     let world = World::start().await;
     let zones = "zones = [\"us-east-1a\", \"us-east-1b\"]";

@@ -34,7 +34,7 @@ async fn a_bucket_of_another_account_needs_its_owner_in_the_configuration(kind: 
     workspace.write("main.tf", &with("etcd_snapshots", "").hcl()).unwrap();
     workspace.plan().await.unwrap().fails().says(&refused);
 
-    workspace.write("main.tf", &with("etcd_snapshots", "expected_bucket_owner = \"210987654321\"").hcl()).unwrap();
+    workspace.write("main.tf", &with("etcd_snapshots", "aws {\nexpected_bucket_owner = \"210987654321\"\n}").hcl()).unwrap();
     workspace.apply().await.unwrap().succeeds();
     workspace.destroy().await.unwrap().succeeds();
     let calls = world.ledger().calls_after(since);

@@ -73,7 +73,7 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn credentials_leave_the_state_if_the_setting_is_unknown_in_the_plan(kind: Kind) {
     let world = World::start().await;
     let configuration = |extra: &str| {

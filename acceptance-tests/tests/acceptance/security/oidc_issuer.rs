@@ -69,7 +69,7 @@ pub(super) async fn tamper(world: &World) {
     world.run_boto3(&[FIND, TAMPER].concat()).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
     let (world, workspace) = start(kind, "").await;
     let intact = world.run_boto3(&[FIND, PRINT_TRUST].concat()).await;
@@ -88,7 +88,7 @@ async fn what_others_add_is_drift_that_the_apply_removes(kind: Kind) {
     workspace.plan().await.unwrap().is_empty_plan();
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_destroy_keeps_the_bucket_while_iam_trusts_it(kind: Kind) {
     let (world, workspace) = start(kind, "").await;
     refuse_once(&world, "iam", "DeleteOpenIDConnectProvider");
@@ -122,7 +122,7 @@ async fn iam_trusts_no_bucket_name_that_the_account_does_not_have(kind: Kind) {
     assert!(cluster(&workspace).await["nodes"]["control-plane-0"].is_object());
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn another_url_after_a_failed_creation_deletes_the_first_issuer(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &one_node(&world, ""));

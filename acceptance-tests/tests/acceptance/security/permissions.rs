@@ -166,7 +166,8 @@ async fn the_policies_for_regions_and_clusters_equal_the_calls(kind: Kind) {
 async fn the_policy_for_the_cloud_integration_equals_the_calls(kind: Kind) {
     let world = World::start().await;
     let without = small(&world, "cloud_integration = false");
-    let integration = format!("cloud_integration = true\ndelete_volumes = true\npermissions_boundary = \"{BOUNDARY}\"");
+    let integration =
+        format!("cloud_integration = true\ndelete_volumes = true\naws {{\npermissions_boundary = \"{BOUNDARY}\"\n}}");
     let with = |extra: &str| small(&world, &format!("{integration}\n{extra}"));
     let workspace = world.workspace(kind, &without);
     world.aws().set_policy(Some(policy_with_boundary(&[NETWORKS, INTEGRATION])));

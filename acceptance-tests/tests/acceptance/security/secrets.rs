@@ -119,6 +119,9 @@ async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
         texts.push((format!("attributes of {}", resource["address"]), open.to_string()));
     }
 
+    if cloud == Cloud::Gcp {
+        assert_eq!(world.gcp().instances_with_user_data(), Vec::<String>::new(), "viewers of the project can read user data");
+    }
     let configs: Vec<String> = match (cloud, world.nodes()) {
         (Cloud::Aws, _) => assertions::machine_configs(&world).await.into_values().collect(),
         (_, Some(nodes)) => nodes.configs(),
@@ -144,7 +147,7 @@ async fn does_not_leak_secrets(kind: Kind, cloud: Cloud) {
     workspace.destroy().await.unwrap().succeeds();
 }
 
-#[acceptance(docker)]
+#[acceptance(docker, slow)]
 async fn does_not_leak_secrets_on_docker(kind: Kind) {
     does_not_leak_secrets(kind, Cloud::Docker).await;
 }

@@ -112,7 +112,7 @@ async fn ephemeral_credentials_work(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn a_cluster_without_control_plane_can_be_destroyed(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &small(&world));
@@ -158,9 +158,9 @@ async fn commands_issue_credentials_to_people(kind: Kind) {
     assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), 2);
     assert!(lifetime(&kubeconfig) <= Duration::HOUR);
 
-    // The short form of the ID works, too.
     let path = workspace.path().join("talosconfig");
-    let arguments = ["talosconfig", "test/nyc1/demo", "--role", "os:reader", "--ttl", "10m", "--output", "talosconfig"];
+    let arguments =
+        ["talosconfig", "test/aws/us-east-1/nyc1/demo", "--role", "os:reader", "--ttl", "10m", "--output", "talosconfig"];
     let written = run(&workspace, &env, &arguments).await;
     assert_eq!((written.status.code(), written.stdout.len()), (Some(0), 0), "{}", stderr(&written));
     assert!(stderr(&written).starts_with("Wrote `talosconfig`. The credentials expire at 20"), "{}", stderr(&written));

@@ -79,7 +79,7 @@ async fn resumes_after_kills(kind: Kind, signal: Signal, which: impl Fn(usize, &
     finish(&world, &workspace).await;
 }
 
-#[acceptance]
+#[acceptance(slow)]
 async fn resumes_after_the_provider_was_killed_during_a_reboot(kind: Kind) {
     resumes_after_kills(kind, Signal::KillProvider, |_, request| request.action.as_deref() == Some("Reboot")).await;
 }

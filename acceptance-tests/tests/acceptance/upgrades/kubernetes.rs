@@ -165,7 +165,7 @@ async fn resumes_an_upgrade_after_the_provider_was_killed(kind: Kind) {
     finish(&world, &workspace).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn a_missing_image_stops_the_upgrade_before_it_changes_a_node(kind: Kind) {
     let world = World::start().await;
     let configuration = world.cluster();

@@ -160,7 +160,7 @@ async fn stops_if_an_installer_refuses_after_the_request(kind: Kind) {
     stops_if_an_installer_refuses(kind, "v1.12.0", "v1.13.9", &["runs Talos v1.12.0", "instead of v1.13.9", "system log"]).await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn stops_if_an_installer_refuses_before_the_drain(kind: Kind) {
     stops_if_an_installer_refuses(kind, "v1.13.9", "v1.14.1", &["no GPT partition table", "still runs v1.13.9"]).await;
 }
@@ -249,7 +249,7 @@ async fn lists_the_steps_of_an_upgrade_that_skips_a_version(kind: Kind) {
     world.assert_empty().await;
 }
 
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
     let world = World::start().await;
     let nodes = world.nodes().unwrap();
@@ -268,7 +268,7 @@ async fn nodes_that_are_down_count_as_unavailable(kind: Kind) {
 }
 
 /// Talos v1.14 reserves an argument that earlier versions accept. With it, an upgraded node would have no API server.
-#[acceptance(any_cloud)]
+#[acceptance(any_cloud, slow)]
 async fn refuses_to_upgrade_nodes_with_an_argument_that_the_new_version_reserves(kind: Kind) {
     let world = World::start().await;
     let at = |version: &str| configuration(&world, version, 1).with_cluster(|it| it.control_plane = 1);

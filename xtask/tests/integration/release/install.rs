@@ -81,14 +81,18 @@ fn installs_both_programs(tool: &Path, registry: &str) {
     assert_eq!(run(&fixture.path(PLUGIN), &["--version"]), format!("{PLUGIN} {VERSION}\n"));
 }
 
-#[test]
-#[ignore = "needs Terraform, the provider and the plugin"]
-fn terraform() {
-    installs_both_programs(Path::new("terraform"), "registry.terraform.io");
-}
+mod slow {
+    use super::{Path, installs_both_programs};
 
-#[test]
-#[ignore = "needs OpenTofu, the provider and the plugin"]
-fn opentofu() {
-    installs_both_programs(&test_support::program("tofu"), "registry.opentofu.org");
+    #[test]
+    #[ignore = "needs Terraform, the provider and the plugin"]
+    fn terraform() {
+        installs_both_programs(Path::new("terraform"), "registry.terraform.io");
+    }
+
+    #[test]
+    #[ignore = "needs OpenTofu, the provider and the plugin"]
+    fn opentofu() {
+        installs_both_programs(&test_support::program("tofu"), "registry.opentofu.org");
+    }
 }

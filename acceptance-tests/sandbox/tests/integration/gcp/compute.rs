@@ -152,7 +152,7 @@ async fn groups_recreate_deleted_instances_and_shrink_by_abandoned_ones() {
     project.refuses("DELETE global/instanceTemplates/t", &Json::Null, "resourceInUse");
     let member = async || {
         eventually("the group is stable", async || project.get(manager)["status"]["isStable"] == true).await;
-        project.accepts(&format!("POST {manager}/listManagedInstances"), &Json::Null)["managedInstances"][0].take()
+        project.accepts(&format!("POST {manager}/listManagedInstances"), &Json::Null)["managedInstances"][0].clone()
     };
     let first = member().await;
     let path = format!("zones/us-east4-a/instances/{}", first["name"].as_str().unwrap());

@@ -158,8 +158,10 @@ async fn remove(cloud: &Cloud, caller: Caller<'_>, id: &str) -> Result<(), AwsEr
     let own = gateways.at(&["natGatewaySet", "item", "natGatewayAddressSet", "item"]).cloned().unwrap_or_default();
     cloud.moto.ec2(caller, "DeleteNatGateway", &[("NatGatewayId", id)]).await?;
     let allocation = own.text_of("allocationId");
-    if !allocation.is_empty() {
-        let addresses = cloud.moto.ec2(caller, "DescribeAddresses", &[("AllocationId.1", allocation)]).await?;
+    // The gateway is `deleted` already, so a client may have released the address.
+    if !allocation.is_empty()
+        && let Ok(addresses) = cloud.moto.ec2(caller, "DescribeAddresses", &[("AllocationId.1", allocation)]).await
+    {
         let association = addresses.at(&["addressesSet", "item", "associationId"]).map(Element::text).unwrap_or_default();
         if !association.is_empty() {
             cloud.moto.ec2(caller, "DisassociateAddress", &[("AssociationId", association)]).await?;

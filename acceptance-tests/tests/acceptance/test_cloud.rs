@@ -1,0 +1,61 @@
+//! `make test-cloud`, with the sandbox in place of a real account.
+
+use std::path::Path;
+use std::time::Duration;
+
+use acceptance_macros::acceptance;
+use acceptance_tests::terraform::{Kind, Outcome, Run, Workspace, process};
+use sandbox::ledger::{Fault, Injection, Matcher};
+
+use crate::harness::world::World;
+
+const LIMIT: Duration = Duration::from_mins(20);
+
+fn start(world: &World, workspace: &Workspace, account: &str) -> Run {
+    let (cloud, cidr) = (world.region().provider_type, world.cidr());
+    let arguments = ["--folder=state", "--cloud", &cloud, "--cidr-block", &cidr, "--account", account];
+    workspace.start_program(Path::new(env!("CARGO_BIN_EXE_test-cloud")), &arguments).unwrap()
+}
+
+async fn finish(run: Run, code: i32, words: &str) -> Outcome {
+    let outcome = run.finish(LIMIT).await.unwrap();
+    let output = format!("{}{}", outcome.stdout, outcome.stderr);
+    assert!(outcome.code == Some(code) && output.contains(words), "{output}");
+    outcome
+}
+
+/// Returns a directory, and the account that the program asks to confirm.
+async fn ask(world: &World, kind: Kind) -> (Workspace, String) {
+    let mut workspace = world.workspace(kind, &world.region());
+    workspace.set("TF_BIN", workspace.tool().program.display().to_string());
+    let refused = finish(start(world, &workspace, "other"), 1, "costs money").await;
+    world.assert_unchanged_since(0);
+    (workspace, refused.stderr.split_once("ACCOUNT=").unwrap().1.split('`').next().unwrap().to_owned())
+}
+
+#[acceptance(every_cloud, slow)]
+async fn passes_and_leaves_nothing(kind: Kind) {
+    let world = World::start().await;
+    let (workspace, account) = ask(&world, kind).await;
+    finish(start(&world, &workspace, &account), 0, "All steps passed").await;
+    world.assert_empty().await;
+}
+
+#[acceptance(any_cloud, slow)]
+async fn cleans_up_after_ctrl_c_and_after_a_failed_destroy(kind: Kind) {
+    let world = World::start().await;
+    let (workspace, account) = ask(&world, kind).await;
+    for action in ["DeleteVpc", "DELETE /v2/vpcs/{vpc_id}", "networks.delete"] {
+        let denied = Fault::Refuse { code: "forbidden".to_owned(), message: "denied".to_owned() };
+        world.ledger().inject(Matcher::action(action), Injection::Fault(denied), None);
+    }
+    let run = start(&world, &workspace, &account);
+    world.ledger().wait_answered(&Matcher::talos("Bootstrap"), 1, LIMIT).await.unwrap();
+    process::interrupt_group(run.process()).unwrap();
+    finish(run, 1, "may still exist and cost money").await;
+    assert!(world.inventory().await.machines().is_empty());
+
+    world.ledger().clear();
+    finish(start(&world, &workspace, &account), 0, "An earlier run did not clean up").await;
+    world.assert_empty().await;
+}
