@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clouds::{CloudRegion, ProviderType, Support};
+use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Path, PlanContext, Value, path};
 
 use crate::provider_data::ProviderData;
@@ -104,6 +105,20 @@ pub(crate) fn check_same_cidrs(cloud: ProviderType, kubernetes: &[String], talos
             Err(Diagnostic::error(format!("Both APIs need the same allowed CIDR blocks on `{cloud}`"))
                 .detail(format!("{reason} Set `kubernetes_api_allowed_cidrs` and `talos_api_allowed_cidrs` to the same list."))
                 .at(path!("talos_api_allowed_cidrs")))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Refuses CIDR blocks for a load balancer without a public address, if the cloud would not enforce them within `network`.
+pub(crate) fn check_internal(cloud: ProviderType, network: Ipv4Net, (attribute, cidrs): &(Path, Vec<String>)) -> Result<(), Diagnostic> {
+    let supported = &cloud.descriptor().capabilities;
+    let has_network = cidrs.iter().any(|cidr| cidr.parse::<Ipv4Net>().is_ok_and(|cidr| cidr.contains(&network)));
+    match supported.internal_firewall {
+        Support::Unsupported(reason) if supported.private_topology.is_supported() && !has_network => {
+            Err(Diagnostic::error(format!("`{attribute}` must include the region's network on `{cloud}`"))
+                .detail(format!("{reason} Add `{network}`."))
+                .at(attribute.clone()))
         }
         _ => Ok(()),
     }

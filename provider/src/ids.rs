@@ -1,10 +1,10 @@
 //! IDs of resources. They contain all that is needed to find a resource in its cloud. The plan for a new region already has its
 //! ID.
 //!
-//! | resource | `id` | `terraform import` also accepts |
-//! | --- | --- | --- |
-//! | region | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME` | `ENVIRONMENT/NAME`, if the name stands for a cloud region |
-//! | cluster, backup store | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME` | `ENVIRONMENT/REGION_NAME/NAME`, if the region's name stands for a cloud region |
+//! | resource | `id` |
+//! | --- | --- |
+//! | region | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME` |
+//! | cluster, backup store | `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME` |
 
 use std::fmt;
 use std::str::FromStr;
@@ -41,19 +41,6 @@ impl RegionId {
     pub(crate) fn scope(&self) -> Scope {
         Scope { environment: self.environment.clone(), region: self.name.clone() }
     }
-
-    /// Parses an import ID. In the short form, the region is on the first cloud that has a region of that name.
-    pub(crate) fn from_import(id: &str) -> Result<Self, IdError> {
-        match *parts(id).as_slice() {
-            [environment, name] => region_id_from_name(id, environment, name),
-            [_, _, _, _] => id.parse(),
-            _ => Err(invalid(
-                id,
-                "Use `ENVIRONMENT/NAME`, such as `production/nyc1`, or `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as \
-                 `production/aws/us-east-1/nyc1`.",
-            )),
-        }
-    }
 }
 
 impl fmt::Display for RegionId {
@@ -86,21 +73,15 @@ pub(crate) struct MemberId {
 }
 
 impl MemberId {
-    /// Parses an import ID, in the short or the long form.
-    pub(crate) fn from_import(id: &str) -> Result<Self, IdError> {
-        let (region, name) = match *parts(id).as_slice() {
-            [environment, region, name] => (region_id_from_name(id, environment, region)?, name),
-            [environment, cloud, provider_region, region, name] => {
-                (region_id(id, environment, cloud, provider_region, region)?, name)
-            }
-            _ => {
-                return Err(invalid(
-                    id,
-                    "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as \
-                     `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.",
-                ));
-            }
+    pub(crate) fn parse(id: &str) -> Result<Self, IdError> {
+        let [environment, cloud, provider_region, region, name] = *parts(id).as_slice() else {
+            return Err(invalid(
+                id,
+                "Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as \
+                 `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.",
+            ));
         };
+        let region = region_id(id, environment, cloud, provider_region, region)?;
         if name.is_empty() {
             return Err(invalid(id, "The name is empty."));
         }
@@ -116,7 +97,7 @@ impl fmt::Display for MemberId {
 
 /// Validates the `id` of a cluster or backup store, for attributes.
 pub(crate) fn check_member(id: &str) -> Result<(), String> {
-    MemberId::from_import(id).map(|_| ()).map_err(|error| error.to_string())
+    MemberId::parse(id).map(|_| ()).map_err(|error| error.to_string())
 }
 
 fn parts(id: &str) -> Vec<&str> {
@@ -140,16 +121,31 @@ fn region_id(id: &str, environment: &str, cloud: &str, region: &str, name: &str)
     })
 }
 
-/// Returns the ID of a region whose name stands for a cloud region, on the first cloud that has this cloud region.
-fn region_id_from_name(id: &str, environment: &str, name: &str) -> Result<RegionId, IdError> {
-    let cloud = ProviderType::ALL.iter().find(|cloud| cloud.descriptor().region(name).is_ok()).ok_or_else(|| {
-        let rest = id.split_once('/').map_or_else(String::new, |(_, rest)| format!("/{rest}"));
-        let problem = format!(
-            "`{name}` is not an alias of a cloud region. Use the long form, such as `{environment}/aws/us-east-1{rest}`."
-        );
-        invalid(id, problem)
-    })?;
-    region_id(id, environment, cloud.as_str(), name, name)
+/// Parses the attribute `cloud_region`, which places a bucket outside of its region.
+pub(crate) fn bucket_location(text: &str) -> Result<CloudRegion, String> {
+    let invalid = || format!("`{text}` is not a cloud and its region. Use a value such as `aws/us-east-1`.");
+    let (cloud, name) = text.split_once('/').ok_or_else(invalid)?;
+    let provider_type = serving_cloud(cloud)?;
+    match provider_type.descriptor().region(name)? {
+        region if region == name => Ok(CloudRegion { provider_type, provider_region: name.to_owned() }),
+        region => Err(format!("`{name}` is an alias. Use `{cloud}/{region}`.")),
+    }
+}
+
+/// Validates the attribute `cloud_region`.
+pub(crate) fn check_bucket_location(text: &str) -> Result<(), String> {
+    bucket_location(text).map(drop)
+}
+
+/// Parses the name of a cloud in which regions of any cloud can have DNS records and buckets.
+pub(crate) fn serving_cloud(name: &str) -> Result<ProviderType, String> {
+    let cloud: ProviderType = name.parse()?;
+    if cloud.descriptor().serves_other_clouds() {
+        return Ok(cloud);
+    }
+    let others = ProviderType::ALL.iter().filter(|cloud| cloud.descriptor().serves_other_clouds());
+    let others: Vec<&str> = others.map(|cloud| cloud.as_str()).collect();
+    Err(format!("`{cloud}` serves only its own regions. Use `{}`, or remove the attribute.", others.join("` or `")))
 }
 
 #[cfg(test)]
@@ -165,35 +161,29 @@ mod tests {
     }
 
     #[test]
-    fn imports_regions_by_short_id() {
-        let short = RegionId::from_import("production/nyc1").unwrap();
-        assert_eq!(short.to_string(), "production/aws/us-east-1/nyc1");
-        assert_eq!(RegionId::from_import(&short.to_string()).unwrap(), short);
+    fn ids_must_name_their_cloud() {
+        assert!("production/nyc1".parse::<RegionId>().is_err());
+        assert!(MemberId::parse("production/nyc1/blue").is_err());
+        let id = "production/digitalocean/nyc1/nyc1/blue";
+        assert_eq!(MemberId::parse(id).unwrap().to_string(), id);
     }
 
     #[test]
-    fn member_ids_have_a_short_and_a_long_form() {
-        let short = MemberId::from_import("production/nyc1/prod-nyc1").unwrap();
-        let long = MemberId::from_import("production/aws/us-east-1/nyc1/prod-nyc1").unwrap();
-        assert_eq!(short, long);
-        assert_eq!(short.to_string(), "production/aws/us-east-1/nyc1/prod-nyc1");
-    }
-
-    #[test]
-    fn short_ids_accept_the_clouds_own_region() {
-        let id = MemberId::from_import("staging/eu-west-3/blue").unwrap();
-        assert_eq!(id.region.to_string(), "staging/aws/eu-west-3/eu-west-3");
+    fn a_bucket_location_has_one_spelling() {
+        assert_eq!(bucket_location("aws/us-west-1").unwrap().to_string(), "aws/us-west-1");
+        assert_eq!(bucket_location("aws/sfo1").unwrap_err(), "`sfo1` is an alias. Use `aws/us-west-1`.");
+        assert!(bucket_location("docker/local").unwrap_err().contains("Use `aws`"));
+        assert!(bucket_location("us-west-1").is_err());
     }
 
     #[test]
     fn errors_show_the_expected_format() {
-        let region = |id: &str| RegionId::from_import(id).unwrap_err().to_string();
-        let member = |id: &str| MemberId::from_import(id).unwrap_err().to_string();
-        insta::assert_snapshot!(region("production"), @"`production` is not a valid ID. Use `ENVIRONMENT/NAME`, such as `production/nyc1`, or `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as `production/aws/us-east-1/nyc1`.");
-        insta::assert_snapshot!(region("production/blue"), @"`production/blue` is not a valid ID. `blue` is not an alias of a cloud region. Use the long form, such as `production/aws/us-east-1/blue`.");
-        insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use one of `aws`, `digitalocean`, `docker`.");
+        let region = |id: &str| id.parse::<RegionId>().unwrap_err().to_string();
+        let member = |id: &str| MemberId::parse(id).unwrap_err().to_string();
+        insta::assert_snapshot!(region("production"), @"`production` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/NAME`, such as `production/aws/us-east-1/nyc1`.");
+        insta::assert_snapshot!(region("production/azure/eastus/blue"), @"`production/azure/eastus/blue` is not a valid ID. `azure` is not a supported cloud. Use one of `aws`, `digitalocean`, `docker`, `gcp`.");
         insta::assert_snapshot!(region("Prod/aws/us-east-1/nyc1"), @"`Prod/aws/us-east-1/nyc1` is not a valid ID. `Prod` is not a valid name. Use lower-case letters, digits and hyphens, and a letter or digit at both ends.");
         insta::assert_snapshot!(member("a/b"), @"`a/b` is not a valid ID. Use `ENVIRONMENT/PROVIDER_TYPE/PROVIDER_REGION/REGION_NAME/NAME`, such as `production/aws/us-east-1/nyc1/prod-nyc1`. `REGION_NAME` is the `name` of the `inferadb_region`.");
-        insta::assert_snapshot!(member("production/nyc1/"), @"`production/nyc1/` is not a valid ID. The name is empty.");
+        insta::assert_snapshot!(member("production/aws/us-east-1/nyc1/"), @"`production/aws/us-east-1/nyc1/` is not a valid ID. The name is empty.");
     }
 }

@@ -20,6 +20,7 @@ mod backup;
 mod capabilities;
 mod cidr;
 mod cli;
+mod cloud_blocks;
 mod cloud_settings;
 mod cluster;
 mod credentials;

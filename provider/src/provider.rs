@@ -7,7 +7,7 @@ use clouds::ProviderType;
 use tf_provider::{Diagnostics, Model, Value};
 
 use crate::backup::{BackupDataSource, BackupResource};
-use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker};
+use crate::cloud_settings::{Aws, CloudSettings, Connectors, DigitalOcean, Docker, Gcp};
 use crate::cluster::{ClusterDataSource, ClusterResource};
 use crate::credentials::{KubeconfigResource, TalosconfigResource};
 use crate::ids::MAX_SCOPE_NAME;
@@ -16,7 +16,7 @@ use crate::provider_data::ProviderData;
 use crate::region::{RegionDataSource, RegionResource};
 
 /// Creates Kubernetes clusters on Talos Linux for InferaDB, with their networks, load balancers, DNS
-/// records and FoundationDB backup stores, on AWS, DigitalOcean or Docker.
+/// records and FoundationDB backup stores, on AWS, Google Cloud, DigitalOcean or Docker.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct ProviderModel {
     /// Name of the environment, such as `production`: lower-case letters, digits and hyphens, at most 24 characters. It becomes
@@ -24,8 +24,9 @@ pub(crate) struct ProviderModel {
     /// resources.
     #[attr(required, validate = environment)]
     pub(crate) environment: Value<String>,
-    /// IDs of the cloud accounts that the provider may use. For DigitalOcean, use the team's UUID. For Docker, use the engine's
-    /// ID in `docker info`. Set this to avoid changes in the wrong account. Defaults to all accounts.
+    /// IDs of the cloud accounts that the provider may use. For Google Cloud, use the project's ID. For DigitalOcean, use the
+    /// team's UUID. For Docker, use the engine's ID in `docker info`. Set this to avoid changes in the wrong account. Defaults to
+    /// all accounts.
     #[attr(optional, validate = account_ids)]
     pub(crate) allowed_account_ids: Value<Vec<Value<String>>>,
     /// Tags for all cloud resources. A resource's own `tags` override them.
@@ -33,7 +34,7 @@ pub(crate) struct ProviderModel {
     pub(crate) default_tags: Value<BTreeMap<String, Value<String>>>,
 
     /// Host name of the Talos Image Factory, such as `factory.example.com`. The provider uses it for Talos upgrades and for
-    /// `extensions`. Defaults to `factory.talos.dev`.
+    /// `extensions`. Defaults to the environment variable `INFERADB_IMAGE_FACTORY`, or `factory.talos.dev`.
     #[attr(optional, validate = registry_host)]
     pub(crate) image_factory: Value<String>,
 
@@ -49,6 +50,10 @@ pub(crate) struct ProviderModel {
     /// the block if the Docker CLI is set up.
     #[block]
     pub(crate) docker: Value<Docker>,
+    /// Settings for Google Cloud, with the same names as in the `hashicorp/google` provider. You can omit the block if the
+    /// environment has a project and credentials.
+    #[block]
+    pub(crate) gcp: Value<Gcp>,
 }
 
 fn environment(name: &str) -> Result<(), String> {
@@ -63,6 +68,14 @@ fn registry_host(host: &str) -> Result<(), String> {
     } else {
         Err(format!("`{host}` is not a host. Use a name such as `factory.example.com`, without `https://`."))
     }
+}
+
+/// Falls back to the environment.
+fn image_factory(configured: Value<String>) -> Result<Value<String>, Diagnostics> {
+    let variable = std::env::var("INFERADB_IMAGE_FACTORY").ok().filter(|host| configured.is_null() && !host.is_empty());
+    let Some(host) = variable else { return Ok(configured) };
+    registry_host(&host).map_err(|detail| tf_provider::Diagnostic::error("Invalid `INFERADB_IMAGE_FACTORY`").detail(detail))?;
+    Ok(Value::Known(host))
 }
 
 fn account_ids(ids: &[Value<String>]) -> Result<(), String> {
@@ -101,12 +114,12 @@ impl tf_provider::Provider for Inferadb {
         _cx: &tf_provider::ConfigureContext,
         config: ProviderModel,
     ) -> Result<Arc<ProviderData>, Diagnostics> {
-        let clouds = CloudSettings::new(self.connectors, &config.aws, &config.digitalocean, &config.docker)?;
+        let clouds = CloudSettings::new(self.connectors, &config.aws, &config.digitalocean, &config.docker, &config.gcp)?;
         Ok(Arc::new(ProviderData::new(
             config.environment,
             config.allowed_account_ids,
             config.default_tags,
-            config.image_factory,
+            image_factory(config.image_factory)?,
             clouds,
         )))
     }
@@ -141,7 +154,7 @@ mod tests {
         assert_eq!(check(&["123456789012", "0f5e0a4f-7d0e-4a6c-9b0e-0d7c4b5a6f10"]), Ok(()));
         assert_eq!(
             check(&["123456789012", "abc"]).unwrap_err(),
-            "`abc` is not an account ID. Use the 12 digits of an AWS account, or the UUID of a DigitalOcean team, or the ID of a Docker engine."
+            "`abc` is not an account ID. Use the 12 digits of an AWS account, or the UUID of a DigitalOcean team, or the ID of a Docker engine, or the ID of a Google Cloud project."
         );
         for wrong in [&[][..], &[""], &["1234-5678-9012"]] {
             assert!(check(wrong).is_err(), "{wrong:?}");

@@ -2,20 +2,26 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{ProviderType, TAG_PREFIX, TagRules};
+use clouds::{ProviderType, TAG_PREFIX};
 use tf_provider::{Diagnostic, Value, path};
 
 /// The value of a `tags` attribute.
 pub(crate) type Tags = BTreeMap<String, Value<String>>;
 
-/// Checks all tags of a resource together, including `default_tags`.
-pub(crate) fn check_all(all: &Value<Tags>) -> Result<(), Diagnostic> {
+/// Checks all tags of a resource, including `default_tags`, against the rules of the clouds that get them.
+pub(crate) fn check_all(all: &Value<Tags>, clouds: impl IntoIterator<Item = ProviderType>) -> Result<(), Diagnostic> {
     let Some(all) = all.known() else { return Ok(()) };
-    check_combination(all).map_err(|problem| Diagnostic::error("Invalid tags").detail(problem).at(path!("tags")))
+    check_combination(all).map_err(|problem| Diagnostic::error("Invalid tags").detail(problem).at(path!("tags")))?;
+    for cloud in clouds {
+        let Some(rules) = &cloud.descriptor().tag_rules else { continue };
+        let each = || all.iter().try_for_each(|(key, value)| rules.check(key, value.as_str().unwrap_or_default()));
+        let checked = rules.check_count(all.len()).and_then(|()| each());
+        checked.map_err(|problem| Diagnostic::error(format!("Invalid tags for `{cloud}`")).detail(problem).at(path!("tags")))?;
+    }
+    Ok(())
 }
 
 fn check_combination(tags: &Tags) -> Result<(), String> {
-    rules().try_for_each(|rules| rules.check_count(tags.len()))?;
     let mut keys: BTreeMap<String, &String> = BTreeMap::new();
     for key in tags.keys() {
         if let Some(other) = keys.insert(key.to_lowercase(), key) {
@@ -27,20 +33,14 @@ fn check_combination(tags: &Tags) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks tags against the rules of all clouds, because `default_tags` apply to all of them.
+/// Checks the rules that apply on every cloud.
 pub(crate) fn check(tags: &Tags) -> Result<(), String> {
     check_combination(tags)?;
-    for (key, value) in tags {
-        if key.starts_with(TAG_PREFIX) {
-            return Err(format!("Tag `{key}` is reserved for the provider. Choose another key."));
-        }
-        rules().try_for_each(|rules| rules.check(key, value.as_str().unwrap_or_default()))?;
+    if tags.contains_key("") {
+        return Err("The key of a tag is empty. Remove the tag.".to_owned());
     }
-    Ok(())
-}
-
-fn rules() -> impl Iterator<Item = &'static TagRules> {
-    ProviderType::ALL.iter().filter_map(|cloud| cloud.descriptor().tag_rules.as_ref())
+    let reserved = tags.keys().find(|key| key.starts_with(TAG_PREFIX));
+    reserved.map_or(Ok(()), |key| Err(format!("Tag `{key}` is reserved for the provider. Choose another key.")))
 }
 
 /// Updates the tags in the state with those of the cloud resource. Ignores tags that the state does not have, because others may
@@ -62,13 +62,15 @@ mod tests {
     #[test]
     fn refuses_reserved_tags_and_too_many() {
         assert_eq!(check(&tags(&[("team", "platform")])), Ok(()));
-        for key in ["inferadb.com/claim", "Name", "aws:created", ""] {
+        for key in ["inferadb.com/claim", ""] {
             assert!(check(&tags(&[(key, "x")])).is_err(), "{key}");
         }
         let many: Tags = (0..36).map(|n| (format!("key-{n}"), Value::from("x"))).collect();
-        assert!(check(&many).is_err());
-        assert!(check_all(&Value::Known(many)).is_err());
-        assert_eq!(check_all(&Value::unknown()), Ok(()));
+        for wrong in [many, tags(&[("Name", "x")]), tags(&[("aws:created", "x")])].map(Value::Known) {
+            assert!(check_all(&wrong, [ProviderType::Docker, ProviderType::Aws]).is_err());
+            assert_eq!(check_all(&wrong, [ProviderType::Docker]), Ok(()));
+        }
+        assert_eq!(check_all(&Value::unknown(), [ProviderType::Aws]), Ok(()));
     }
 
     #[test]

@@ -34,7 +34,7 @@ impl fmt::Display for OwnershipId {
     }
 }
 
-/// Kind of resource that an anchor belongs to.
+/// Kind of resource that an anchor belongs to. On Google Cloud, every anchor is a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ResourceKind {
     /// A region. Its anchor is the network (on AWS the VPC), or the security group of the ingress load balancer in an existing
@@ -111,6 +111,13 @@ pub enum AnchorTag {
     Restoring(bool),
     /// Sets or removes the deletion protection.
     Protected(bool),
+    /// Sets or removes an entry of [`AnchorResource::tags`] that refers to objects on another cloud.
+    Note {
+        /// Starts with [`tags::PREFIX`].
+        key: &'static str,
+        /// Has no spaces. `None` removes the entry.
+        value: Option<String>,
+    },
 }
 
 /// Finds and tags anchor resources.

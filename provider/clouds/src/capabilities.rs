@@ -25,6 +25,8 @@ pub struct Capabilities {
     pub dns_failover: Support,
     /// Firewall rules for load balancers.
     pub firewall: Support,
+    /// Load balancers without a public address that refuse clients in their own network.
+    pub internal_firewall: Support,
     /// Different allowed CIDR blocks for the Kubernetes API and the Talos API.
     pub separate_api_firewalls: Support,
     /// Backup stores with TLS, versioning and lifecycle rules.
@@ -37,6 +39,8 @@ pub struct Capabilities {
     pub bucket_security: Support,
     /// Regions in networks that the provider has not created.
     pub existing_networks: Support,
+    /// Regions with several availability zones.
+    pub zones: Support,
     /// Regions whose machines have no public addresses.
     pub private_topology: Support,
     /// Load balancer ports that are published on a host.
@@ -47,10 +51,22 @@ pub struct Capabilities {
     pub extensions: Support,
     /// Spot and autoscaling pools.
     pub groups: Support,
+    /// A maximum price for spot machines.
+    pub spot_max_price: Support,
+    /// On-demand machines in spot pools.
+    pub spot_on_demand_base: Support,
+    /// Several machine types in one spot pool.
+    pub spot_instance_types: Support,
     /// Root disks with a size and a type.
     pub root_disks: Support,
-    /// A cloud controller manager, and roles for nodes and pods.
+    /// Changes to the type of an existing root disk.
+    pub disk_type_changes: Support,
+    /// A cloud controller manager, volumes, and an issuer of service-account tokens.
     pub cloud_integration: Support,
+    /// Enabling the integration on a running cluster.
+    pub late_integration: Support,
+    /// Kubelets that log in to the cloud's image registry as their machine.
+    pub registry_credentials: Support,
     /// Whether upgrades and reboots must use `rebuild_machine` and `restart_machine`, because Talos cannot do them itself.
     pub rebuilds_machines: bool,
 }

@@ -14,11 +14,13 @@ pub enum ProviderType {
     DigitalOcean,
     /// A Docker engine.
     Docker,
+    /// Google Cloud.
+    Gcp,
 }
 
 impl ProviderType {
     /// All clouds, in the order in which messages list them.
-    pub const ALL: &[Self] = &[Self::Aws, Self::DigitalOcean, Self::Docker];
+    pub const ALL: &[Self] = &[Self::Aws, Self::DigitalOcean, Self::Docker, Self::Gcp];
 
     /// Returns the value of the attribute `provider_type`.
     pub const fn as_str(self) -> &'static str {
@@ -26,6 +28,7 @@ impl ProviderType {
             Self::Aws => "aws",
             Self::DigitalOcean => "digitalocean",
             Self::Docker => "docker",
+            Self::Gcp => "gcp",
         }
     }
 
@@ -35,6 +38,7 @@ impl ProviderType {
             Self::Aws => &crate::aws::DESCRIPTOR,
             Self::DigitalOcean => &crate::digitalocean::DESCRIPTOR,
             Self::Docker => &crate::docker::DESCRIPTOR,
+            Self::Gcp => &crate::gcp::DESCRIPTOR,
         }
     }
 }

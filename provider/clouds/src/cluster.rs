@@ -87,8 +87,8 @@ pub struct ClusterSpec {
 pub struct ClusterState {
     /// ID of the anchor: on AWS the nodes' security group, on DigitalOcean a record in Spaces, on Docker a volume.
     pub anchor_id: String,
-    /// Security group of the API load balancer.
-    pub api_security_group_id: String,
+    /// Firewall of the API load balancer, if that is an object of its own.
+    pub api_firewall_id: String,
     /// ID of the API load balancer (on AWS the ARN).
     pub api_load_balancer_id: String,
     /// Whether that load balancer has a public address. `None` if it is missing, or on clouds without this choice.

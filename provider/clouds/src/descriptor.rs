@@ -8,12 +8,6 @@ use crate::{CloudController, ProviderType};
 /// A name that means the same on every cloud, and the cloud's name for it: `nyc1` and `us-east-1`.
 pub type Alias = (&'static str, &'static str);
 
-/// Default of the attribute `disk_type`. A Terraform schema has one default for all clouds, and only AWS has disk types.
-pub const DEFAULT_DISK_TYPE: &str = crate::aws::DISK_TYPE;
-
-/// Valid values of the attribute `disk_type`.
-pub const DISK_TYPES: &[&str] = crate::aws::DISK_TYPES;
-
 /// What is known about a cloud without connecting to it.
 #[derive(Debug)]
 pub struct Descriptor {
@@ -25,6 +19,12 @@ pub struct Descriptor {
     pub region_aliases: &'static [Alias],
     /// Aliases of machine types.
     pub machine_type_aliases: &'static [Alias],
+    /// Types of root disks. The first is the default.
+    pub disk_types: &'static [&'static str],
+    /// Returns the region in the ID of an encryption key, if the key works only there.
+    pub key_region: fn(&str) -> Option<&str>,
+    /// Region through which its DNS service is called, if regions on other clouds can have their records and buckets here.
+    pub dns_region: Option<&'static str>,
     /// Which features the cloud supports.
     pub capabilities: Capabilities,
     /// Returns the machine config patches that every node needs on this cloud. They come before those of the user.
@@ -81,6 +81,26 @@ pub struct ConfigPatchInput<'a> {
     pub contract_minor: u16,
     /// [`crate::ClusterState::node_cidr`].
     pub node_cidr: &'a str,
+    /// CIDR block of the pods.
+    pub pod_cidr: &'a str,
+}
+
+impl ConfigPatchInput<'_> {
+    /// Returns the patch that keeps pods from the metadata service, which has the machine config, for clouds without a hop limit.
+    ///
+    /// Linux routes a packet before it masquerades it, so the rule sees the pod's address. Talos has such rules since v1.13.
+    pub(crate) fn deny_metadata_to_pods(self) -> Option<String> {
+        let rule = serde_json::json!({
+            "apiVersion": "v1alpha1",
+            "kind": "RoutingRuleConfig",
+            // Its priority: before the rules of Cilium, which start at 9.
+            "name": "5",
+            "src": self.pod_cidr,
+            "dst": "169.254.169.254/32",
+            "action": "prohibit",
+        });
+        (self.contract_minor >= 13).then(|| rule.to_string())
+    }
 }
 
 /// Limits on the user's tags.
@@ -98,6 +118,8 @@ pub struct TagRules {
     pub reserved_prefixes: &'static [&'static str],
     /// Characters that are allowed besides letters, digits and spaces. `None` if all are.
     pub symbols: Option<&'static str>,
+    /// Whether upper case and spaces are refused, and keys must start with a letter.
+    pub lower_case: bool,
 }
 
 /// Format of account IDs.
@@ -182,6 +204,11 @@ impl Descriptor {
             .map(|installer| installer.official_schematic)
     }
 
+    /// Returns whether regions on other clouds can have their DNS records and buckets here.
+    pub const fn serves_other_clouds(&self) -> bool {
+        self.dns_region.is_some()
+    }
+
     /// Returns the cloud's region if it has only one.
     pub const fn only_region(&self) -> Option<&'static str> {
         match self.regions {
@@ -243,13 +270,17 @@ impl TagRules {
         if length > max {
             return Err(format!("The value of tag `{key}` has {length} characters. Use at most {max}."));
         }
+        if self.lower_case && !key.starts_with(char::is_alphabetic) {
+            return Err(format!("The key of tag `{key}` does not start with a letter. Choose another key."));
+        }
         let Some(symbols) = self.symbols else { return Ok(()) };
-        let is_allowed = |c: char| c.is_alphanumeric() || (c.is_whitespace() && !c.is_control()) || symbols.contains(c);
+        let is_text = |c: char| c.is_alphanumeric() || (c.is_whitespace() && !c.is_control());
+        let is_allowed =
+            |c: char| symbols.contains(c) || (is_text(c) && !(self.lower_case && (c.is_uppercase() || c.is_whitespace())));
+        let allowed = if self.lower_case { "lower-case letters, digits" } else { "letters, digits, spaces" };
         for (part, text) in [("key", key), ("value", value)] {
             if let Some(character) = text.chars().find(|c| !is_allowed(*c)) {
-                return Err(format!(
-                    "The {part} of tag `{key}` contains {character:?}. Use letters, digits, spaces and `{symbols}`.",
-                ));
+                return Err(format!("The {part} of tag `{key}` contains {character:?}. Use {allowed} and `{symbols}`."));
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 
-use crate::{ClusterRef, Error, MachineRole, Result, Scope};
+use crate::{ClusterRef, Error, Machine, MachineRole, Result, Scope};
 
 /// Reads and records what belongs to clusters that use their cloud. [`crate::ClusterApi::apply_cluster`] creates it.
 #[async_trait]
@@ -12,6 +12,12 @@ pub trait IntegrationApi: Send + Sync {
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
         let _ = (cluster, url);
         Err(Error::Unsupported { feature: "cloud integration".to_owned(), message: "this cloud has no controllers".to_owned() })
+    }
+
+    /// Returns `spec.providerID` of a machine's node.
+    fn provider_id(&self, machine: &Machine) -> Option<String> {
+        let _ = machine;
+        None
     }
 
     /// Fails if another cluster has the ID by which controllers would know the cluster with this name.
@@ -32,27 +38,66 @@ pub trait IntegrationApi: Send + Sync {
 pub struct CloudController {
     /// Name of its DaemonSet in the namespace `kube-system`.
     pub name: &'static str,
-    /// Returns its Kubernetes objects in YAML, for a cluster ID and a minor version of Kubernetes such as 36. `None` if it has no
-    /// release for that version.
-    pub manifest: fn(&str, u16) -> Option<String>,
+    /// Returns its Kubernetes objects in YAML. `None` if it has no release for the version of Kubernetes.
+    pub manifest: fn(ControllerInput<'_>) -> Option<String>,
     /// Returns the ID by which controllers know the cluster with this name.
     pub cluster_id: fn(&Scope, &str) -> String,
-    /// Returns `spec.providerID` of the node in a zone with a machine ID.
-    pub provider_id: fn(&str, &str) -> String,
-    /// The kubelet's `CredentialProviderConfig` for the cloud's image registry, in JSON.
-    pub credential_provider: &'static str,
-    /// First minor version of Talos whose official images have the program of that credential provider.
-    pub credential_provider_since: u16,
+    /// How kubelets log in to the cloud's image registry, for clouds with [`crate::Capabilities::registry_credentials`].
+    pub credential_provider: Option<CredentialProvider>,
+    /// Where it reads an API token, for clouds whose machines have no identity.
+    pub token_secret: Option<TokenSecret>,
+    /// Tells the user in a sentence what to check if the cloud denies its requests.
+    pub permissions_hint: &'static str,
+}
+
+/// What the manifest of a cloud controller manager depends on.
+#[derive(Clone, Copy, Debug)]
+pub struct ControllerInput<'a> {
+    /// [`IntegrationState::cluster_id`].
+    pub cluster_id: &'a str,
+    /// Minor version of Kubernetes, such as 36.
+    pub kubernetes_minor: u16,
+    /// [`crate::Cloud::account`]. Empty in a plan that does not know it yet.
+    pub account_id: &'a str,
+    /// The cloud's name of the region.
+    pub provider_region: &'a str,
+}
+
+/// The kubelet's credential provider for the image registry of a cloud.
+#[derive(Debug)]
+pub struct CredentialProvider {
+    /// Name of the registry, for messages.
+    pub registry: &'static str,
+    /// The system extension that has the program.
+    pub extension: &'static str,
+    /// First minor version of Talos whose official images have that extension.
+    pub since: u16,
+    /// The kubelet's `CredentialProviderConfig` in JSON.
+    pub config: &'static str,
+}
+
+/// A Secret in the namespace `kube-system`.
+#[derive(Debug)]
+pub struct TokenSecret {
+    /// Its name.
+    pub name: &'static str,
+    /// The key of the token.
+    pub key: &'static str,
+}
+
+/// Returns a manifest without its comments, because user data is scarce.
+pub(crate) fn without_comments(manifest: &str) -> String {
+    manifest.split_inclusive('\n').filter(|line| !line.trim_start().starts_with('#')).collect()
 }
 
 /// Desired integration of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IntegrationSpec {
-    /// Name of an existing instance profile for control-plane machines. `None` creates one.
-    pub control_plane_profile: Option<String>,
+    /// Name of an existing identity for control-plane machines. `None` creates one.
+    pub control_plane_identity: Option<String>,
     /// The same for workers.
-    pub worker_profile: Option<String>,
-    /// The cloud's ID of a policy that limits the roles of created profiles.
+    pub worker_identity: Option<String>,
+    /// The cloud's ID of a policy that limits the roles of created identities.
     pub permissions_boundary: Option<String>,
 }
 
@@ -63,27 +108,27 @@ pub struct IntegrationState {
     pub cluster_id: String,
     /// Key of the tag with that ID.
     pub cluster_tag: String,
-    /// Instance profile of control-plane machines.
-    pub control_plane_profile: InstanceProfile,
-    /// Instance profile of workers.
-    pub worker_profile: InstanceProfile,
+    /// Identity of control-plane machines.
+    pub control_plane_identity: NodeIdentity,
+    /// Identity of workers.
+    pub worker_identity: NodeIdentity,
     /// What [`IntegrationApi::record_previous_issuer`] has recorded.
     pub previous_issuer: Option<String>,
 }
 
 impl IntegrationState {
-    /// Returns the instance profile of machines with a role.
-    pub const fn profile(&self, role: MachineRole) -> &InstanceProfile {
+    /// Returns the identity of machines with a role.
+    pub const fn identity(&self, role: MachineRole) -> &NodeIdentity {
         match role {
-            MachineRole::ControlPlane => &self.control_plane_profile,
-            MachineRole::Worker => &self.worker_profile,
+            MachineRole::ControlPlane => &self.control_plane_identity,
+            MachineRole::Worker => &self.worker_identity,
         }
     }
 }
 
-/// What gives machines their credentials.
+/// What gives machines their credentials, such as an instance profile or a service account.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InstanceProfile {
+pub struct NodeIdentity {
     /// Name.
     pub name: String,
     /// Whether it was created for the cluster, and is deleted with it.

@@ -1,9 +1,9 @@
 //! One interface to several clouds.
 //!
 //! [`Cloud`] manages regions, clusters, machines and backup stores. Every call converges and can be repeated after an
-//! interruption. Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`], [`digitalocean`] and [`docker`] have
-//! only what is known without a connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and [`tags`] are
-//! for the implementations.
+//! interruption. Each cloud has a crate that implements it, such as `clouds-aws`. [`aws`], [`digitalocean`], [`docker`] and
+//! [`gcp`] have only what is known without a connection, so this crate needs no SDK. [`backoff`], [`poll`], [`shared_read`] and
+//! [`tags`] are for the implementations.
 //!
 //! These crates use neither Terraform's protocol nor Talos' API: a machine boots a Talos image with the user data that it is
 //! given.
@@ -23,6 +23,7 @@ mod disk_image;
 mod dns;
 pub mod docker;
 mod error;
+pub mod gcp;
 mod group;
 mod integration;
 mod machine;
@@ -44,15 +45,16 @@ pub use cloud::Cloud;
 pub use cloud_region::{CloudRegion, ProviderType};
 pub use cluster::{ClusterApi, ClusterImport, ClusterSpec, ClusterState, MachineCopy, TargetHealth};
 pub use descriptor::{
-    AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, DEFAULT_DISK_TYPE, DISK_TYPES, Descriptor, FirewallLimits,
-    HealthCheckLimits, IngressLimits, TagRules, TalosInstaller,
+    AccountIdFormat, Alias, ArchiveClass, ConfigPatchInput, Descriptor, FirewallLimits, HealthCheckLimits, IngressLimits,
+    TagRules, TalosInstaller,
 };
 pub use disk_image::{DiskImage, DiskImageApi, DiskImageSource, DiskImageSpec};
-pub use dns::{DnsApi, DnsSpec, DnsState, DnsZone, Failover, HealthCheckSpec};
+pub use dns::{DnsApi, DnsSpec, DnsState, DnsZone, ExternalRecord, Failover, HealthCheckSpec};
 pub use error::{Error, Result, list};
 pub use group::{Group, GroupApi, GroupMachine, GroupSize, GroupSpec, Groups, LaunchFailure, NodeTemplate, Replacement, Spot};
 pub use integration::{
-    CloudController, InstanceProfile, IntegrationApi, IntegrationSpec, IntegrationState, Volume, VolumePolicy,
+    CloudController, ControllerInput, CredentialProvider, IntegrationApi, IntegrationSpec, IntegrationState, NodeIdentity,
+    TokenSecret, Volume, VolumePolicy,
 };
 pub use machine::{
     ClusterRef, Image, Machine, MachineApi, MachineRole, MachineSpec, MachineStatus, MachineType, Pricing, RootDisk, VcpuQuota,

@@ -168,11 +168,9 @@ pub struct MachineSpec {
     pub user_data: Zeroizing<Vec<u8>>,
     /// Fingerprint of the secrets and other values that cannot change after the machine has booted, stored as a tag.
     pub bundle_fingerprint: String,
-    /// Hop limit of the metadata service: 1, or 2 if pods may use the instance profile.
-    pub metadata_hop_limit: u8,
-    /// Name of the instance profile, in clusters with an integration. Such a machine also gets the tag and the hostname by which
-    /// the cloud controller manager finds it.
-    pub instance_profile: Option<String>,
+    /// Name of the [`crate::NodeIdentity`], in clusters with an integration. Such a machine also gets the tag and the hostname by
+    /// which the cloud controller manager finds it.
+    pub identity: Option<String>,
     /// The user's tags, set on every object besides the provider's own.
     pub tags: BTreeMap<String, String>,
 }

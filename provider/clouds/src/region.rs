@@ -96,7 +96,7 @@ pub struct RegionSpec {
     pub zones: Vec<String>,
     /// CIDR blocks allowed to reach ports 80 and 443 of the ingress load balancer.
     pub ingress_allowed_cidrs: Vec<Ipv4Net>,
-    /// Whether the ingress load balancer sends the addresses of clients with the PROXY protocol, version 2.
+    /// Whether the ingress load balancer sends the addresses of clients with the PROXY protocol.
     pub ingress_proxy_protocol: bool,
     /// DNS record of the ingress load balancer.
     pub dns: Option<DnsSpec>,
@@ -194,7 +194,7 @@ impl RegionState {
     }
 }
 
-/// A subnet in one zone.
+/// A subnet in one zone. One that spans zones is listed for each of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subnet {
     /// The cloud's ID.
@@ -214,8 +214,8 @@ pub struct IngressState {
     pub public: bool,
     /// DNS name or IP address.
     pub address: String,
-    /// Security group of the load balancer.
-    pub security_group_id: String,
+    /// Firewall of the load balancer, if that is an object of its own.
+    pub firewall_id: String,
     /// Target groups for worker nodes: port 80 to node port 30080, then 443 to 30443.
     pub target_group_ids: Vec<String>,
     /// CIDR blocks allowed to reach both port 80 and port 443, sorted.

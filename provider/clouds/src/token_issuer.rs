@@ -16,9 +16,9 @@ pub const KEYS: &str = "openid/v1/jwks";
 /// Manages the token issuers of clusters.
 #[async_trait]
 pub trait TokenIssuerApi: Send + Sync {
-    /// Returns whether the account allows public buckets.
+    /// Returns whether the account allows public buckets. True on clouds whose issuers need none.
     async fn allows_public_buckets(&self) -> Result<bool> {
-        Err(unsupported())
+        Ok(true)
     }
 
     /// Publishes the documents, and makes the cloud trust the issuer. [`crate::ClusterApi::delete_cluster`] deletes both.
@@ -55,8 +55,8 @@ pub struct TokenIssuerSpec {
 pub struct TokenIssuer {
     /// URL of the issuer.
     pub url: String,
-    /// The cloud's ID of the identity provider (on AWS the ARN).
-    pub provider_id: String,
+    /// The cloud's ID of the identity provider (on AWS the ARN). `None` on clouds without roles for pods.
+    pub provider_id: Option<String>,
 }
 
 /// Returns the documents that must be public at the URL of an issuer, by path.

@@ -16,6 +16,13 @@ pub trait UserDataApi: Send + Sync {
 
     /// Returns the decoded user data of a machine, or `None` if the cloud does not have it.
     async fn user_data(&self, machine_id: &str) -> Result<Option<Zeroizing<Vec<u8>>>>;
+
+    /// Removes the user data from a machine that has its config on its disk, on clouds that show it to every viewer. The copy
+    /// stays.
+    async fn hide_user_data(&self, machine_id: &str) -> Result<()> {
+        let _ = machine_id;
+        Ok(())
+    }
 }
 
 /// User data that exceeds the cloud's limit.

@@ -112,12 +112,13 @@ fn the_sdk_has_the_same_features_in_every_selection() {
 #[test]
 fn only_the_program_depends_on_a_cloud() {
     let others = Graph::of(
-        "--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-digitalocean --exclude clouds-docker",
+        "--workspace --exclude terraform-provider-inferadb --exclude clouds-aws --exclude clouds-digitalocean \
+         --exclude clouds-docker --exclude clouds-gcp",
     );
     for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
         assert!(others.contains(name), "`{name}` was not checked");
     }
-    for name in ["clouds-aws", "clouds-digitalocean", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard"] {
+    for name in ["clouds-aws", "clouds-digitalocean", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard", "google-cloud-gax"] {
         assert!(!others.contains(name), "another crate depends on `{name}`. Find it with `cargo tree --workspace -i {name}`.");
     }
 }
@@ -126,10 +127,49 @@ fn only_the_program_depends_on_a_cloud() {
 fn features_select_the_clouds_of_the_program() {
     let clouds = |arguments: &str| {
         let graph = Graph::of(&format!("-p terraform-provider-inferadb{arguments}"));
-        (!graph.sdk().is_empty(), graph.contains("clouds-digitalocean"), graph.contains("bollard"))
+        (!graph.sdk().is_empty(), graph.contains("clouds-digitalocean"), graph.contains("bollard"), graph.contains("google-cloud-gax"))
     };
-    assert_eq!(clouds(""), (true, true, true));
-    assert_eq!(clouds(" --no-default-features --features aws"), (true, false, false));
-    assert_eq!(clouds(" --no-default-features --features digitalocean"), (false, true, false));
-    assert_eq!(clouds(" --no-default-features --features docker"), (false, false, true));
+    assert_eq!(clouds(""), (true, true, true, true));
+    assert_eq!(clouds(" --no-default-features --features aws"), (true, false, false, false));
+    assert_eq!(clouds(" --no-default-features --features digitalocean"), (false, true, false, false));
+    assert_eq!(clouds(" --no-default-features --features docker"), (false, false, true, false));
+    assert_eq!(clouds(" --no-default-features --features gcp"), (false, false, false, true));
+}
+
+/// Returns the Rust files and manifests below a folder of the repository, with their content in lower case.
+fn sources(folder: &str) -> Vec<(std::path::PathBuf, String)> {
+    let (mut pending, mut files) = (vec![test_support::repository().join(folder)], Vec::new());
+    while let Some(path) = pending.pop() {
+        if path.is_dir() {
+            pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs" || extension == "toml") {
+            files.push((path.clone(), std::fs::read_to_string(path).unwrap().to_lowercase()));
+        }
+    }
+    assert!(!files.is_empty(), "{folder}");
+    files
+}
+
+#[test]
+fn the_planner_names_no_cloud() {
+    for (path, text) in sources("provider/planner") {
+        for name in clouds::ProviderType::ALL.iter().map(|cloud| cloud.as_str()).chain(["amazon", "ec2", "google", "droplet"]) {
+            let has_name = text.split(|c: char| !c.is_alphanumeric()).any(|word| word.starts_with(name));
+            assert!(!has_name, "{} has `{name}`. Give the planner a fact instead.", path.display());
+        }
+    }
+}
+
+#[test]
+fn only_the_blocks_of_a_cloud_use_its_module() {
+    let is_block = |path: &std::path::Path| path.iter().any(|part| part == "cloud_blocks" || part == "cloud_settings");
+    for (path, text) in sources("provider/src").into_iter().filter(|(path, _)| !is_block(path)) {
+        for cloud in clouds::ProviderType::ALL {
+            assert!(
+                !text.contains(&format!("clouds::{cloud}")),
+                "{} uses `clouds::{cloud}`. Use the descriptor.",
+                path.display()
+            );
+        }
+    }
 }

@@ -6,7 +6,7 @@ use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 use super::BackupResource;
 use super::model::BackupModel;
 use super::plan::check_bucket_name;
-use super::state::{applied, member_id, spec};
+use super::state::{REGION_ID_TAG, applied, member_id, region_id, spec};
 use crate::deletion_protection;
 use crate::diagnostics;
 use crate::ids::MemberId;
@@ -25,20 +25,27 @@ pub(super) async fn create(cx: &ApplyContext<BackupResource>, plan: BackupModel)
     let summary = format!("Cannot create backup store `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
     let backup = cloud.apply_backup(&spec, &apply).await.map_err(failed)?;
+    let noted = anchor.as_ref().and_then(|anchor| anchor.tags.get(REGION_ID_TAG));
     let anchor = backup_anchor(&id, &ownership_id, &backup);
+    let region = plan.region_id.known().filter(|_| plan.cloud_region.is_known());
+    if region != noted {
+        cloud.tag_anchor(&anchor, &AnchorTag::Note { key: REGION_ID_TAG, value: region.cloned() }).await.map_err(failed)?;
+    }
     deletion_protection::apply(cloud, &anchor, &plan.deletion_protection).await.map_err(failed)?;
     cloud.tag_anchor(&anchor, &AnchorTag::Finished).await.map_err(failed)?;
     Ok(applied(&id, &plan, &backup, &ownership_id, READY))
 }
 
 /// Refuses a `region_id` without a region, before the apply creates anything.
-async fn check_region(cloud: &dyn Cloud, id: &MemberId) -> Result<(), Diagnostic> {
+async fn check_region(cx: &ApplyContext<BackupResource>, plan: &BackupModel) -> Result<(), Diagnostic> {
+    let region = region_id(plan)?;
+    let cloud = cx.provider_data.connection(&region.cloud_region).await?.cloud;
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot list the existing regions", &error);
     let anchors = cloud.anchors(ResourceKind::Region).await.map_err(failed)?;
-    if anchors.iter().any(|anchor| anchor.scope == id.region.scope()) {
+    if anchors.iter().any(|anchor| anchor.scope == region.scope()) {
         return Ok(());
     }
-    Err(Diagnostic::error(format!("Region `{}` does not exist", id.region))
+    Err(Diagnostic::error(format!("Region `{region}` does not exist"))
         .detail("Nothing was created. Set `region_id` to the `id` of an `inferadb_region`.")
         .at(path!("region_id")))
 }
@@ -60,7 +67,7 @@ async fn adopt_existing(
     check_bucket_name(id, anchor.as_slice())?;
     let (anchor, duplicates) = match ownership::decide(anchor.as_slice(), &id.region.scope(), &id.name) {
         Decision::New => {
-            check_region(cloud, id).await?;
+            check_region(cx, plan).await?;
             return Ok(None);
         }
         Decision::Finished(anchor) => return Err(ownership::already_exists(anchor, &id.to_string()).into()),
@@ -73,7 +80,7 @@ async fn adopt_existing(
     }
     ownership::adopt(cloud, anchor, &duplicates, ownership_id).await?;
     checkpoint(ownership_id);
-    check_region(cloud, id).await?;
+    check_region(cx, plan).await?;
     Ok(Some(AnchorResource { ownership_id: Some(ownership_id.clone()), ..anchor.clone() }))
 }
 

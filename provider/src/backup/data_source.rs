@@ -80,7 +80,7 @@ impl DataSource for BackupDataSource {
     type Model = BackupData;
 
     async fn read(&self, cx: &ReadContext<ProviderData>, config: BackupData) -> Result<BackupData, Diagnostics> {
-        let id = MemberId::from_import(config.id.as_str().unwrap_or_default());
+        let id = MemberId::parse(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "`id`")?;
         let connection = cx.provider_data.connection(&id.region.cloud_region).await?;

@@ -4,14 +4,14 @@ use clouds::{AnchorResource, ResourceKind};
 use tf_provider::{Diagnostic, Diagnostics, ReadContext};
 
 use super::model::BackupModel;
-use super::state::refreshed;
+use super::state::{REGION_ID_TAG, refreshed};
 use crate::diagnostics;
 use crate::ids::MemberId;
 use crate::ownership;
 use crate::provider_data::{Connection, ProviderData};
 
 pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<BackupModel, Diagnostics> {
-    let id = MemberId::from_import(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
+    let id = MemberId::parse(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
     cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
     let connection = cx.provider_data.connection(&id.region.cloud_region).await?;
 
@@ -34,12 +34,16 @@ pub(super) async fn describe(
     anchor: &AnchorResource,
 ) -> Result<Option<BackupModel>, clouds::Error> {
     let Some(existing) = connection.cloud.read_backup(&anchor.id).await? else { return Ok(None) };
-    let state = BackupModel {
+    let mut state = BackupModel {
         account_id: connection.account_id.as_str().into(),
         tags: provider.without_default_tags(&existing.tags),
         deletion_protection: anchor.is_protected().into(),
         ..new_state(id)
     };
+    if let Some(region_id) = anchor.tags.get(REGION_ID_TAG) {
+        state.region_id = region_id.as_str().into();
+        state.cloud_region = id.region.cloud_region.to_string().into();
+    }
     Ok(Some(refreshed(id, &state, &existing, ownership::status(anchor))))
 }
 

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use clouds::aws::arn;
 use tf_provider::{Model, Timeouts, Value};
 
 use super::validators;
+use crate::cloud_blocks::AwsReplica;
 
 /// A backup store for FoundationDB: a bucket with versioning and encryption at rest, without public access, for TLS connections
-/// only. On DigitalOcean, it is a private bucket in Spaces with versioning. On Docker, it is a container for tests, without
-/// versioning, encryption and TLS.
+/// only. On Google Cloud and DigitalOcean, it is a private bucket with versioning. On Docker, it is a container for tests,
+/// without versioning, encryption and TLS.
 ///
 /// Pass `url` to `fdbbackup start -d`. FoundationDB also needs credentials for the bucket. On AWS, the Terraform module
 /// `workload-roles` in the InferaDB repository creates an IAM role for it. On Docker, an access key is in the container's
@@ -27,6 +27,10 @@ pub(crate) struct BackupModel {
     /// `id` of the `inferadb_region` to create the bucket in.
     #[attr(required, requires_replace, validate = validators::region_id)]
     pub(crate) region_id: Value<String>,
+    /// Cloud and region of the bucket, such as `aws/us-east-1`, to back up a region on another cloud to S3. They are then in
+    /// `id`, and decide which attributes are supported. Defaults to those of `region_id`.
+    #[attr(optional, requires_replace, validate = crate::ids::check_bucket_location)]
+    pub(crate) cloud_region: Value<String>,
     /// Days to keep replaced and deleted versions of objects, from 1 to 3650. Not supported on Docker.
     #[attr(optional, default = 7, validate = validators::days)]
     pub(crate) noncurrent_days: Value<i64>,
@@ -115,8 +119,7 @@ pub(crate) struct Replica {
     /// Name of the replica bucket. Defaults to the bucket's name with `-replica` at the end.
     #[attr(optional, computed, validate = validators::bucket)]
     pub(crate) name: Value<String>,
-    /// ARN of an IAM policy to use as the permissions boundary of `replication_role`. The policy must allow S3 to replicate
-    /// objects.
-    #[attr(optional, validate = arn::validate_policy)]
-    pub(crate) permissions_boundary: Value<String>,
+    /// Settings for a bucket in S3.
+    #[block]
+    pub(crate) aws: Value<AwsReplica>,
 }

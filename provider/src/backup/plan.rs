@@ -13,7 +13,7 @@ use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 pub(super) use self::cloud::check_bucket_name;
 pub(super) use self::config::{check_protection, validate};
 use super::model::BackupModel;
-use super::state::{member_id, replacement_key};
+use super::state::{bucket_cloud, member_id, replacement_key};
 use crate::ownership::{READY, ReplacementKey};
 use crate::provider_data::ProviderData;
 use crate::tags::check_all;
@@ -29,7 +29,7 @@ pub(super) async fn create(
         cx.warn(warning);
     }
     plan.environment = cx.provider_data.environment().clone();
-    if plan.region_id.as_str().is_none() || plan.name.as_str().is_none() {
+    if plan.region_id.as_str().is_none() || plan.name.as_str().is_none() || plan.cloud_region.is_unknown() {
         return Ok(ReplacementKey::default());
     }
     let id = member_id(plan)?;
@@ -64,7 +64,8 @@ pub(super) fn update(
     cx.provider_data.check_state_environment(id, &prior.environment)?;
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
     cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
-    let is_replaced = config.name != prior.name || config.region_id != prior.region_id;
+    let is_replaced =
+        config.name != prior.name || config.region_id != prior.region_id || config.cloud_region != prior.cloud_region;
     if is_replaced {
         check_protection(prior)?;
     }
@@ -90,6 +91,6 @@ fn set_computed(provider: &ProviderData, config: &BackupModel, plan: &mut Backup
     plan.drift = Value::Known(Vec::new());
     plan.bucket = plan.name.clone();
     plan.tags_all = provider.tags_all(&plan.tags);
-    check_all(&plan.tags_all)?;
+    check_all(&plan.tags_all, bucket_cloud(plan))?;
     replica::plan_bucket(config, plan)
 }

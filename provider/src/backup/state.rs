@@ -1,21 +1,38 @@
 //! Conversions between the model and the backup store in the cloud.
 
-use clouds::{BackupSpec, BackupState, OwnershipId, ReplicaSpec, ReplicaState};
+use clouds::{BackupSpec, BackupState, OwnershipId, ProviderType, ReplicaSpec, ReplicaState};
 use tf_provider::{Diagnostic, Value, path};
 
 use super::model::{BackupModel, Replica};
-use crate::ids::{IdError, MemberId, RegionId};
+use crate::cloud_blocks::{Setting, Settings};
+use crate::ids::{IdError, MemberId, RegionId, bucket_location};
 use crate::ownership::{READY, ReplacementKey};
 use crate::tags;
 use crate::values::{list_value, non_empty, string_map, unknown_at_apply};
 
-/// Returns the ID of a backup store in the state or in a plan.
-pub(super) fn member_id(model: &BackupModel) -> Result<MemberId, Diagnostic> {
+/// Tag of a backup store with `cloud_region`. It has `region_id`, which an import cannot tell from the ID.
+pub(super) const REGION_ID_TAG: &str = "inferadb.com/region-id";
+
+pub(super) fn region_id(model: &BackupModel) -> Result<RegionId, Diagnostic> {
     let region = model.region_id.as_str().unwrap_or_default();
-    let region: RegionId = region
+    region
         .parse()
-        .map_err(|error: IdError| Diagnostic::error("Invalid `region_id`").detail(error.to_string()).at(path!("region_id")))?;
+        .map_err(|error: IdError| Diagnostic::error("Invalid `region_id`").detail(error.to_string()).at(path!("region_id")))
+}
+
+/// Returns the ID of a backup store in the state or in a plan. It has the cloud region of the bucket.
+pub(super) fn member_id(model: &BackupModel) -> Result<MemberId, Diagnostic> {
+    let mut region = region_id(model)?;
+    if !model.cloud_region.is_null() {
+        region.cloud_region = bucket_location(model.cloud_region.as_str().unwrap_or_default())
+            .map_err(|problem| Diagnostic::error("Invalid `cloud_region`").detail(problem).at(path!("cloud_region")))?;
+    }
     Ok(MemberId { region, name: model.name.as_str().unwrap_or_default().to_owned() })
+}
+
+/// Returns the cloud of the bucket, or `None` if it is unknown.
+pub(super) fn bucket_cloud(model: &BackupModel) -> Option<ProviderType> {
+    member_id(model).ok().map(|id| id.region.cloud_region.provider_type)
 }
 
 /// Returns the planned backup store as the `clouds` crate expects it.
@@ -48,7 +65,7 @@ fn replica_spec(id: &MemberId, block: &Value<Replica>) -> Result<Option<ReplicaS
         Diagnostic::error("Invalid `replica.provider_region`").detail(problem).at(path!("replica", "provider_region"))
     })?;
     let name = replica.name.as_str().ok_or_else(|| unknown_at_apply("replica"))?;
-    let permissions_boundary = replica.permissions_boundary.known().cloned();
+    let permissions_boundary = replica.aws.setting(Setting::PermissionsBoundary).into_known();
     Ok(Some(ReplicaSpec { provider_region: provider_region.to_owned(), name: name.to_owned(), permissions_boundary }))
 }
 
@@ -144,10 +161,15 @@ fn refreshed_replica(id: &MemberId, state: &Value<Replica>, existing: Option<&Re
     let name = state.known().and_then(|state| state.provider_region.as_str());
     let is_same_region =
         |name: &&str| id.region.cloud_region.descriptor().region(name).is_ok_and(|region| region == existing.provider_region);
+    let mut aws = state.known().map_or(Value::Null, |state| state.aws.clone());
+    // An empty block stays.
+    if aws.setting(Setting::PermissionsBoundary).into_known() != existing.permissions_boundary {
+        aws.set_setting(Setting::PermissionsBoundary, existing.permissions_boundary.clone().into());
+    }
     Value::Known(Replica {
         provider_region: name.filter(is_same_region).unwrap_or(&existing.provider_region).into(),
         name: existing.bucket.as_str().into(),
-        permissions_boundary: existing.permissions_boundary.clone().into(),
+        aws,
     })
 }
 
@@ -161,7 +183,7 @@ mod tests {
     use super::*;
 
     fn id() -> MemberId {
-        MemberId::from_import("production/nyc1/inferadb-prod-fdb-backup").unwrap()
+        MemberId::parse("production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup").unwrap()
     }
 
     #[test]
@@ -195,9 +217,8 @@ mod tests {
             role: "r".into(),
             permissions_boundary: None,
         };
-        let state = |region: &str| {
-            Value::Known(Replica { provider_region: region.into(), name: "b-replica".into(), permissions_boundary: Value::Null })
-        };
+        let state =
+            |region: &str| Value::Known(Replica { provider_region: region.into(), name: "b-replica".into(), aws: Value::Null });
         assert_eq!(refreshed_replica(&id(), &state("sfo1"), Some(&existing)), state("sfo1"));
         assert_eq!(refreshed_replica(&id(), &state("eu-west-2"), Some(&existing)), state("us-west-1"));
         assert_eq!(refreshed_replica(&id(), &state("sfo1"), None), Value::Null);

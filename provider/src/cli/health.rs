@@ -20,8 +20,7 @@ pub(super) struct HealthArgs {
 }
 
 pub(super) async fn run(provider: &ProviderData, args: &HealthArgs) -> Result<String, Diagnostics> {
-    let id =
-        MemberId::from_import(&args.cluster_id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
+    let id = MemberId::parse(&args.cluster_id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
     let cluster = ExistingCluster::read(provider, id, "`CLUSTER_ID`").await?;
     Ok(format!("{:#}\n", conditions_as_json(&cluster).await?))
 }

@@ -44,7 +44,7 @@ enum Command {
 }
 
 fn cluster_id(text: &str) -> Result<String, String> {
-    MemberId::from_import(text).map(|id| id.to_string()).map_err(|error| error.to_string())
+    MemberId::parse(text).map(|id| id.to_string()).map_err(|error| error.to_string())
 }
 
 fn cloud_region(text: &str) -> Result<CloudRegion, String> {
@@ -79,7 +79,7 @@ pub(crate) async fn run(connectors: Connectors) -> ExitCode {
 }
 
 async fn execute(connectors: Connectors, command: &Command) -> Result<(), Diagnostics> {
-    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null)?;
+    let clouds = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null, &Value::Null)?;
     let provider = ProviderData::new(Value::Null, Value::Null, Value::Null, Value::Null, clouds);
     let text = match command {
         Command::Kubeconfig(args) => Box::pin(credentials::kubeconfig(&provider, args)).await?,

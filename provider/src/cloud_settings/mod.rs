@@ -1,11 +1,12 @@
 //! The provider's settings for each cloud, and connections with them.
 //!
-//! `aws`, `digitalocean` and `docker` have the blocks of the provider configuration. To add a cloud, add a module with its block,
+//! The modules have the blocks of the provider configuration. To add a cloud, add a module with its block,
 //! a field to [`Connectors`], and a line to each method of [`CloudSettings`].
 
 mod aws;
 mod digitalocean;
 mod docker;
+mod gcp;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -13,6 +14,7 @@ use std::sync::Arc;
 use clouds::aws::AwsSettings;
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::docker::DockerSettings;
+use clouds::gcp::GcpSettings;
 use clouds::{Cloud, CloudRegion, ProviderType};
 use futures_util::future::BoxFuture;
 use tf_provider::{Diagnostic, Value};
@@ -22,6 +24,7 @@ use crate::diagnostics;
 pub(crate) use aws::Aws;
 pub(crate) use digitalocean::DigitalOcean;
 pub(crate) use docker::Docker;
+pub(crate) use gcp::Gcp;
 
 /// Returns a client for a cloud region, with the cloud's settings.
 pub type Connector<Settings> = fn(&CloudRegion, Settings) -> BoxFuture<'_, clouds::Result<Arc<dyn Cloud>>>;
@@ -35,6 +38,8 @@ pub struct Connectors {
     pub digitalocean: Option<Connector<DigitalOceanSettings>>,
     /// Connects to a Docker engine.
     pub docker: Option<Connector<DockerSettings>>,
+    /// Connects to Google Cloud.
+    pub gcp: Option<Connector<GcpSettings>>,
 }
 
 /// The settings of each cloud. `None` if a value is still unknown.
@@ -44,6 +49,7 @@ pub(crate) struct CloudSettings {
     aws: Option<AwsSettings>,
     digitalocean: Option<DigitalOceanSettings>,
     docker: Option<DockerSettings>,
+    gcp: Option<GcpSettings>,
 }
 
 impl CloudSettings {
@@ -53,12 +59,14 @@ impl CloudSettings {
         aws: &Value<Aws>,
         digitalocean: &Value<DigitalOcean>,
         docker: &Value<Docker>,
+        gcp: &Value<Gcp>,
     ) -> Result<Self, Diagnostic> {
         Ok(Self {
             connectors,
             aws: aws::settings(aws)?,
             digitalocean: digitalocean::settings(digitalocean),
             docker: docker::settings(docker),
+            gcp: gcp::settings(gcp),
         })
     }
 
@@ -68,18 +76,20 @@ impl CloudSettings {
             ProviderType::Aws => self.aws.is_some(),
             ProviderType::DigitalOcean => self.digitalocean.is_some(),
             ProviderType::Docker => self.docker.is_some(),
+            ProviderType::Gcp => self.gcp.is_some(),
         }
     }
 
     /// Connects to a region of a cloud. `summary` is that of errors from the cloud.
     pub(crate) async fn connect(&self, cloud_region: &CloudRegion, summary: &str) -> Result<Arc<dyn Cloud>, Diagnostic> {
-        let Connectors { aws, digitalocean, docker } = self.connectors;
+        let Connectors { aws, digitalocean, docker, gcp } = self.connectors;
         let connecting = match cloud_region.provider_type {
             ProviderType::Aws => aws.map(|connect| connect(cloud_region, self.aws.clone().unwrap_or_default())),
             ProviderType::DigitalOcean => {
                 digitalocean.map(|connect| connect(cloud_region, self.digitalocean.clone().unwrap_or_default()))
             }
             ProviderType::Docker => docker.map(|connect| connect(cloud_region, self.docker.clone().unwrap_or_default())),
+            ProviderType::Gcp => gcp.map(|connect| connect(cloud_region, self.gcp.clone().unwrap_or_default())),
         };
         let connecting = connecting.ok_or_else(|| not_included(cloud_region.provider_type))?;
         connecting.await.map_err(|error| diagnostics::read_error(summary, &error))
@@ -127,9 +137,10 @@ mod tests {
         let connectors = Connectors {
             aws: None,
             digitalocean: None,
+            gcp: None,
             docker: Some(|_, _| Box::pin(async { Err(Error::Settings { setting: "host", message: "it is empty".to_owned() }) })),
         };
-        let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null).unwrap();
+        let settings = CloudSettings::new(connectors, &Value::Null, &Value::Null, &Value::Null, &Value::Null).unwrap();
         let error = async |provider_type| {
             let cloud_region = CloudRegion { provider_type, provider_region: "a".to_owned() };
             settings.connect(&cloud_region, "Cannot connect").await.err().unwrap().to_string()

@@ -45,8 +45,8 @@ pub(crate) struct KubernetesCredentials {
 impl Issuer {
     /// Finds the cluster and reads its secrets. `source` is where the ID comes from, such as `` `cluster_id` ``.
     pub(crate) async fn open(provider: &ProviderData, cluster_id: &str, source: &str) -> Result<Self, Diagnostics> {
-        let id = MemberId::from_import(cluster_id)
-            .map_err(|error| Diagnostic::error("Invalid cluster ID").detail(error.to_string()))?;
+        let id =
+            MemberId::parse(cluster_id).map_err(|error| Diagnostic::error("Invalid cluster ID").detail(error.to_string()))?;
         let cluster = ExistingCluster::read(provider, id, source).await?;
         let secrets = cluster.secrets().await?;
         tracing::info!(cluster = %cluster.id, "issuing short-lived credentials");

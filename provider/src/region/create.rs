@@ -1,10 +1,11 @@
 //! Creates a region, or resumes an interrupted creation.
 
-use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, RegionSpec, RegionState, ResourceKind};
+use clouds::{AnchorResource, AnchorTag, Cloud, OwnershipId, RegionState, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics, path};
 
 use super::RegionResource;
 use super::delete::delete_unfinished_members;
+use super::external_dns::{self, ExternalDns};
 use super::model::RegionModel;
 use super::spec::spec;
 use super::state::{applied, mismatch, region_id};
@@ -21,26 +22,33 @@ pub(super) async fn create(cx: &ApplyContext<RegionResource>, plan: RegionModel)
     let ownership_id = OwnershipId::random();
     let anchor = match find_existing(cloud, &id, &plan).await? {
         None => {
-            check_dns_zone(cloud, &spec).await?;
+            check_dns_zone(cx, &id, &plan).await?;
             None
         }
-        Some(existing) => adopt(cx, cloud, &id, &spec, &plan, &ownership_id, existing).await?,
+        Some(existing) => adopt(cx, cloud, &id, &plan, &ownership_id, existing).await?,
     };
     let observer = |existing: &RegionState| cx.checkpoint(&applied(&plan, existing, &ownership_id, UNFINISHED), &());
     let apply = clouds::ApplyContext::new(&ownership_id, anchor.as_ref()).observed_by(&observer);
     let summary = format!("Cannot create region `{id}`");
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error);
-    let region = cloud.apply_region(&spec, &apply).await.map_err(failed)?;
-    mark_finished(cloud, &id, &ownership_id, &region).await.map_err(failed)?;
+    let region = cloud.apply_region(&external_dns::own_part(&plan, &spec), &apply).await.map_err(failed)?;
+    let anchor = &anchor.unwrap_or_else(|| new_anchor(&id, &ownership_id, &region));
+    ExternalDns { provider: &cx.provider_data, id: &id, anchor }.apply(&plan, &spec, &region).await?;
+    cloud.tag_anchor(anchor, &AnchorTag::Finished).await.map_err(failed)?;
     Ok(applied(&plan, &region, &ownership_id, READY))
 }
 
 /// Refuses a DNS zone that does not exist, before the apply creates anything.
-pub(super) async fn check_dns_zone(cloud: &dyn Cloud, spec: &RegionSpec) -> Result<(), Diagnostic> {
-    let Some(dns) = &spec.dns else { return Ok(()) };
-    cloud.check_dns_zone(&dns.zone).await.map_err(|error| {
-        diagnostics::apply_error(&format!("Cannot use the DNS zone `{}`", dns.zone), &error).at(path!("dns", "zone"))
-    })
+pub(super) async fn check_dns_zone(
+    cx: &ApplyContext<RegionResource>,
+    id: &RegionId,
+    plan: &RegionModel,
+) -> Result<(), Diagnostic> {
+    let Some(zone) = plan.dns.known().and_then(|dns| dns.zone.as_str()) else { return Ok(()) };
+    let connection = cx.provider_data.connection(external_dns::location(plan).as_ref().unwrap_or(&id.cloud_region)).await?;
+    let checked = connection.cloud.check_dns_zone(zone).await;
+    checked
+        .map_err(|error| diagnostics::apply_error(&format!("Cannot use the DNS zone `{zone}`"), &error).at(path!("dns", "zone")))
 }
 
 /// An unfinished region that the create can adopt.
@@ -76,7 +84,6 @@ async fn adopt(
     cx: &ApplyContext<RegionResource>,
     cloud: &dyn Cloud,
     id: &RegionId,
-    spec: &RegionSpec,
     plan: &RegionModel,
     ownership_id: &OwnershipId,
     existing: Existing,
@@ -86,11 +93,15 @@ async fn adopt(
     if let Some(previous) = &anchor.ownership_id {
         checkpoint(previous);
     }
+    for anchor in &duplicates {
+        ExternalDns { provider: &cx.provider_data, id, anchor }.delete().await?;
+    }
     ownership::adopt(cloud, &anchor, &duplicates, ownership_id).await?;
     checkpoint(ownership_id);
-    check_dns_zone(cloud, spec).await?;
+    check_dns_zone(cx, id, plan).await?;
     if replace {
         delete_unfinished_members(cloud, id, &anchor).await?;
+        ExternalDns { provider: &cx.provider_data, id, anchor: &anchor }.delete().await?;
         let failed = |error: clouds::Error| diagnostics::apply_error(&format!("Cannot replace region `{id}`"), &error);
         cloud.delete_region(&anchor.id, ownership_id).await.map_err(failed)?;
         return Ok(None);
@@ -98,14 +109,9 @@ async fn adopt(
     Ok(Some(AnchorResource { ownership_id: Some(ownership_id.clone()), ..anchor }))
 }
 
-/// Tags the region as finished.
-pub(super) async fn mark_finished(
-    cloud: &dyn Cloud,
-    id: &RegionId,
-    ownership_id: &OwnershipId,
-    region: &RegionState,
-) -> clouds::Result<()> {
-    let anchor = AnchorResource {
+/// Returns the anchor of a region that was just created.
+fn new_anchor(id: &RegionId, ownership_id: &OwnershipId, region: &RegionState) -> AnchorResource {
+    AnchorResource {
         kind: ResourceKind::Region,
         id: region.anchor_id.clone(),
         scope: id.scope(),
@@ -115,6 +121,5 @@ pub(super) async fn mark_finished(
         network_id: Some(region.network_id.clone()),
         cidr: region.cidr,
         tags: region.tags.clone(),
-    };
-    cloud.tag_anchor(&anchor, &AnchorTag::Finished).await
+    }
 }

@@ -85,7 +85,7 @@ struct DnsData {
 }
 
 fn region_id(id: &str) -> Result<(), String> {
-    RegionId::from_import(id).map(|_| ()).map_err(|error| error.to_string())
+    id.parse::<RegionId>().map(|_| ()).map_err(|error| error.to_string())
 }
 
 /// The `inferadb_region` data source.
@@ -97,7 +97,7 @@ impl DataSource for RegionDataSource {
     type Model = RegionData;
 
     async fn read(&self, cx: &ReadContext<ProviderData>, config: RegionData) -> Result<RegionData, Diagnostics> {
-        let id = RegionId::from_import(config.id.as_str().unwrap_or_default());
+        let id = config.id.as_str().unwrap_or_default().parse::<RegionId>();
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         cx.provider_data.check_environment(&id.to_string(), &id.environment, "`id`")?;
         let connection = cx.provider_data.connection(&id.cloud_region).await?;
@@ -105,7 +105,7 @@ impl DataSource for RegionDataSource {
         let missing = || missing(&id, &connection);
         let anchor = ownership::find(&*connection.cloud, ResourceKind::Region, &id.scope(), &id.name).await.map_err(failed)?;
         let anchor = anchor.ok_or_else(missing)?;
-        let region = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
+        let region = describe(&cx.provider_data, &id, &connection, &anchor).await?.ok_or_else(missing)?;
         Ok(RegionData {
             id: config.id,
             name: region.name,

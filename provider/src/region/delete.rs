@@ -4,6 +4,7 @@ use clouds::{AnchorResource, Cloud, OwnershipId, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostic, Diagnostics};
 
 use super::RegionResource;
+use super::external_dns::ExternalDns;
 use super::model::RegionModel;
 use super::state::{region_id, replacement_key};
 use crate::diagnostics;
@@ -33,6 +34,7 @@ pub(super) async fn delete(
         return Ok(());
     };
     delete_unfinished_members(cloud, &id, &anchor).await?;
+    ExternalDns { provider: &cx.provider_data, id: &id, anchor: &anchor }.delete().await?;
     cloud.delete_region(&anchor.id, &ownership_id).await.map_err(failed)?;
     Ok(())
 }

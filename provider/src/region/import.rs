@@ -3,15 +3,15 @@
 use clouds::{AnchorResource, ResourceKind};
 use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 
+use super::external_dns::ExternalDns;
 use super::model::RegionModel;
-use super::state::refreshed;
 use crate::diagnostics;
 use crate::ids::RegionId;
 use crate::ownership;
 use crate::provider_data::{Connection, ProviderData};
 
 pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<RegionModel, Diagnostics> {
-    let id = RegionId::from_import(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
+    let id = id.parse::<RegionId>().map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
     cx.provider_data.check_environment(&id.to_string(), &id.environment, "The import ID")?;
     let connection = cx.provider_data.connection(&id.cloud_region).await?;
 
@@ -21,7 +21,7 @@ pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<R
         .await
         .map_err(failed)?
         .ok_or_else(missing)?;
-    let state = describe(&cx.provider_data, &id, &connection, &anchor).await.map_err(failed)?.ok_or_else(missing)?;
+    let state = describe(&cx.provider_data, &id, &connection, &anchor).await?.ok_or_else(missing)?;
     Ok(RegionModel { ownership_id: ownership_id.0.into(), ..state })
 }
 
@@ -31,15 +31,16 @@ pub(super) async fn describe(
     id: &RegionId,
     connection: &Connection,
     anchor: &AnchorResource,
-) -> Result<Option<RegionModel>, clouds::Error> {
-    let Some(existing) = connection.cloud.read_region(&anchor.id).await? else { return Ok(None) };
+) -> Result<Option<RegionModel>, Diagnostic> {
+    let failed = |error: clouds::Error| diagnostics::read_error(&format!("Cannot read region `{id}`"), &error);
+    let Some(existing) = connection.cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(None) };
     let state = RegionModel {
         zones: Value::Known(existing.subnets.iter().map(|subnet| subnet.zone.as_str().into()).collect()),
         account_id: connection.account_id.as_str().into(),
         tags: provider.without_default_tags(&existing.tags),
         ..new_state(id, id.cloud_region.provider_region.as_str().into())
     };
-    Ok(Some(refreshed(&state, &existing, ownership::status(anchor))))
+    ExternalDns { provider, id, anchor }.refresh(&state, existing).await.map(Some)
 }
 
 pub(super) fn missing(id: &RegionId, connection: &Connection) -> Diagnostic {

@@ -11,6 +11,7 @@
 mod create;
 mod data_source;
 mod delete;
+mod external_dns;
 mod import;
 mod model;
 mod plan;

@@ -21,11 +21,11 @@ use super::validators;
 #[derive(Model, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RegionModel {
     /// Name of the region: lower-case letters, digits and hyphens, at most 24 characters. On AWS, `nyc1`, `sfo1` and `lon1` stand
-    /// for `us-east-1`, `us-west-1` and `eu-west-2`. On DigitalOcean, `sfo1` stands for `sfo3`. For other names, set
-    /// `provider_region`.
+    /// for `us-east-1`, `us-west-1` and `eu-west-2`. On Google Cloud, they stand for `us-east4`, `us-west1` and `europe-west2`.
+    /// On DigitalOcean, `sfo1` stands for `sfo3`. For other names, set `provider_region`.
     #[attr(required, requires_replace, validate = validators::name)]
     pub(crate) name: Value<String>,
-    /// Cloud to create the region on: `aws`, `digitalocean` or `docker`.
+    /// Cloud to create the region on: `aws`, `digitalocean`, `docker` or `gcp`.
     #[attr(required, requires_replace, validate = validators::provider_type)]
     pub(crate) provider_type: Value<String>,
     /// Cloud region, such as `us-east-1`, or one of the provider's names, such as `nyc1`. Defaults to the one that `name` stands
@@ -40,7 +40,8 @@ pub(crate) struct RegionModel {
     pub(crate) cidr_block: Value<String>,
     /// `public`, or `private` for nodes without public addresses. In a private region, nodes reach the internet through NAT
     /// gateways. To manage a cluster there, Terraform needs a route to the nodes' private addresses, or the cluster needs
-    /// `public_endpoint = true`. Defaults to `public`. You cannot change it on an existing region. Only supported on AWS.
+    /// `public_endpoint = true`. Defaults to `public`. You cannot change it on an existing region. Only supported on AWS and
+    /// Google Cloud.
     #[attr(optional, computed, validate = validators::topology)]
     pub(crate) topology: Value<String>,
     /// Whether a private region has one NAT gateway instead of one in each availability zone. This costs less, but an outage of
@@ -48,7 +49,7 @@ pub(crate) struct RegionModel {
     #[attr(optional)]
     pub(crate) single_nat_gateway: Value<bool>,
     /// Whether the ingress load balancer has a public address. Defaults to `false` in a private region, otherwise to `true`. If
-    /// you change it, the load balancer is replaced and gets a new address. Only supported on AWS.
+    /// you change it, the load balancer is replaced and gets a new address. Only supported on AWS and Google Cloud.
     #[attr(optional)]
     pub(crate) public_ingress: Value<bool>,
     /// Availability zones to create subnets in, at most 8. Defaults to the first three that offer the machine types `small`,
@@ -60,9 +61,9 @@ pub(crate) struct RegionModel {
     /// Docker.
     #[attr(optional, computed, validate = validators::allowed_cidrs)]
     pub(crate) ingress_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// Whether the ingress load balancer sends the address of each client to the nodes, with version 2 of the PROXY protocol.
-    /// Your ingress controller must accept the protocol on both node ports before you enable it. A change applies to new
-    /// connections. Defaults to `false`. Only supported on AWS.
+    /// Whether the ingress load balancer sends the address of each client to the nodes, with the PROXY protocol: version 2 on
+    /// AWS, and version 1 on other clouds. Your ingress controller must accept the protocol on both node ports before you enable
+    /// it. A change applies to new connections. Defaults to `false`. Not supported on Docker.
     #[attr(optional)]
     pub(crate) ingress_proxy_protocol: Value<bool>,
     /// Host ports for ports `80` and `443` of the ingress load balancer. Defaults to `{ "80" = 8080, "443" = 8443 }`. Only
@@ -143,6 +144,10 @@ pub(crate) struct Network {
 /// DNS record for the ingress load balancer.
 #[derive(Model, Clone, Debug, PartialEq)]
 pub(crate) struct Dns {
+    /// Cloud whose DNS service has the zone. Set it to `aws` to use Route 53 for a region on another cloud. A `PRIMARY` record
+    /// then requires `health_check`. Defaults to the region's cloud.
+    #[attr(optional, computed, validate = validators::provider_type)]
+    pub(crate) provider_type: Value<String>,
     /// Domain of the hosted zone, such as `inferadb.com`. The zone must be public and exist in the account.
     #[attr(required, validate = validators::dns_zone)]
     pub(crate) zone: Value<String>,
@@ -151,11 +156,11 @@ pub(crate) struct Dns {
     pub(crate) record: Value<String>,
     /// Failover role of the region, `PRIMARY` or `SECONDARY`, if two regions share the record. DNS returns the secondary region
     /// while the primary region is unhealthy. A region is unhealthy if no worker accepts connections on node port 30443, or if
-    /// `health_check` fails. Defaults to a record without failover. Only supported on AWS.
+    /// `health_check` fails. Defaults to a record without failover. Only supported in Route 53.
     #[attr(optional, validate = validators::failover)]
     pub(crate) failover: Value<String>,
     /// HTTPS health check of the ingress load balancer, for `failover`. Without `failover`, the record does not use it. Only
-    /// supported on AWS.
+    /// supported in Route 53.
     #[block]
     pub(crate) health_check: Value<HealthCheck>,
 }

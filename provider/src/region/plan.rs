@@ -30,7 +30,7 @@ pub(super) async fn create(
     plan: &mut RegionModel,
 ) -> Result<ReplacementKey, Diagnostics> {
     set_computed(&cx.provider_data, config, plan);
-    check_all(&plan.tags_all)?;
+    check_all(&plan.tags_all, config::cloud(plan).into_iter().chain(config::dns_cloud(plan)))?;
     for warning in config::warnings(None, plan) {
         cx.warn(warning);
     }
@@ -93,7 +93,7 @@ pub(super) async fn create(
     if !anchors.iter().any(|anchor| anchor.scope == id.scope()) {
         topology::check_quota(cx, &connection, plan).await;
     }
-    cloud::check_dns_zone(cx, &connection, plan).await;
+    cloud::check_dns_zone(cx, &id, plan).await?;
     Ok(replacement_key(&id, plan))
 }
 
@@ -109,7 +109,7 @@ pub(super) async fn update(
     // `read` does this too, but Terraform does not call it with `-refresh=false`.
     cx.provider_data.planned.add_state(prior.ownership_id.as_str().unwrap_or_default());
     set_computed(&cx.provider_data, config, plan);
-    check_all(&plan.tags_all)?;
+    check_all(&plan.tags_all, config::cloud(plan).into_iter().chain(config::dns_cloud(plan)))?;
     for warning in config::warnings(Some(prior), plan) {
         cx.warn(warning);
     }
@@ -125,9 +125,8 @@ pub(super) async fn update(
         cloud::check_unused(cx, prior, attribute).await?;
     } else if plan.dns != prior.dns
         && let Some(id) = region_id(prior).ok()
-        && let Some(connection) = cx.provider_data.connection_if_known(&id.cloud_region).await?
     {
-        cloud::check_dns_zone(cx, &connection, plan).await;
+        cloud::check_dns_zone(cx, &id, plan).await?;
     }
     // The apply creates what is missing.
     if prior.ingress_address.is_null() {
@@ -144,6 +143,9 @@ pub(super) async fn update(
 fn set_computed(provider: &ProviderData, config: &RegionModel, plan: &mut RegionModel) {
     plan.status = READY.into();
     plan.drift = Value::Known(Vec::new());
+    if let Some(dns) = plan.dns.known_mut().filter(|_| config.dns.known().is_some_and(|dns| dns.provider_type.is_null())) {
+        dns.provider_type = config.provider_type.clone();
+    }
     plan.fqdn = fqdn(&plan.dns);
     plan.tags_all = provider.tags_all(&plan.tags);
     match &config.network {

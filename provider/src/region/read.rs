@@ -2,8 +2,9 @@
 
 use tf_provider::{Diagnostics, ReadContext};
 
+use super::external_dns::ExternalDns;
 use super::model::RegionModel;
-use super::state::{refreshed, region_id};
+use super::state::region_id;
 use crate::diagnostics;
 use crate::ownership;
 use crate::provider_data::ProviderData;
@@ -18,5 +19,5 @@ pub(super) async fn read(cx: &ReadContext<ProviderData>, state: RegionModel) -> 
     let Some(anchor) = &anchor.map_err(failed)? else { return Ok(None) };
     let Some(existing) = connection.cloud.read_region(&anchor.id).await.map_err(failed)? else { return Ok(None) };
     cx.provider_data.planned.add_state(ownership_id);
-    Ok(Some(refreshed(&state, &existing, ownership::status(anchor))))
+    Ok(Some(ExternalDns { provider: &cx.provider_data, id: &id, anchor }.refresh(&state, existing).await?))
 }

@@ -133,6 +133,7 @@ fn refreshed_dns(state: &Value<Dns>, existing: Option<&DnsState>) -> Value<Dns> 
         request_interval: i64::from(check.request_interval).into(),
     });
     let dns = Dns {
+        provider_type: state.known().map_or(Value::Null, |state| state.provider_type.clone()),
         zone: existing.zone.as_str().into(),
         record: record.into(),
         failover: existing.failover.map(|role| role.as_str().to_owned()).into(),
@@ -300,7 +301,13 @@ mod tests {
     #[test]
     fn the_fqdn_has_the_record_and_the_zone() {
         let dns = |record: Value<String>| {
-            let dns = Dns { zone: "inferadb.com".into(), record, failover: Value::Null, health_check: Value::Null };
+            let dns = Dns {
+                provider_type: Value::Null,
+                zone: "inferadb.com".into(),
+                record,
+                failover: Value::Null,
+                health_check: Value::Null,
+            };
             fqdn(&Value::Known(dns))
         };
         assert_eq!(dns("api".into()), "api.inferadb.com".into());

@@ -1,10 +1,11 @@
 //! Updates a region in place.
 
-use clouds::{OwnershipId, ResourceKind};
+use clouds::{AnchorTag, OwnershipId, ResourceKind};
 use tf_provider::{ApplyContext, Diagnostics};
 
 use super::RegionResource;
-use super::create::{check_dns_zone, mark_finished};
+use super::create::check_dns_zone;
+use super::external_dns::{self, ExternalDns};
 use super::model::RegionModel;
 use super::spec::spec;
 use super::state::{applied, region_id};
@@ -22,7 +23,7 @@ pub(super) async fn update(
     let cloud = &*connection.cloud;
     let spec = spec(&id, &plan)?;
     if plan.dns != prior.dns {
-        check_dns_zone(cloud, &spec).await?;
+        check_dns_zone(cx, &id, &plan).await?;
     }
 
     let summary = format!("Cannot update region `{id}`");
@@ -31,9 +32,13 @@ pub(super) async fn update(
     let anchor = ownership::owned_region(cloud, &id.scope(), &ownership_id.0, prior.network_id.as_str()).await.map_err(failed)?;
     let anchor = &anchor.ok_or_else(|| ownership::missing(ResourceKind::Region, &id.to_string()))?;
     // If the update fails, the state stays as it was. The next refresh shows what has changed.
-    let region = cloud.apply_region(&spec, &clouds::ApplyContext::new(&ownership_id, Some(anchor))).await.map_err(failed)?;
+    let region = cloud
+        .apply_region(&external_dns::own_part(&plan, &spec), &clouds::ApplyContext::new(&ownership_id, Some(anchor)))
+        .await
+        .map_err(failed)?;
+    ExternalDns { provider: &cx.provider_data, id: &id, anchor }.apply(&plan, &spec, &region).await?;
     if !anchor.finished {
-        mark_finished(cloud, &id, &ownership_id, &region).await.map_err(failed)?;
+        cloud.tag_anchor(anchor, &AnchorTag::Finished).await.map_err(failed)?;
     }
     Ok(applied(&plan, &region, &ownership_id, READY))
 }

@@ -156,6 +156,8 @@ pub(crate) async fn set_tag(aws: &Aws, anchor: &AnchorResource, tag: &AnchorTag)
         AnchorTag::Restoring(false) => (Tags::from([(tags::COMPLETION.to_owned(), tags::UNFINISHED.to_owned())]), &[]),
         AnchorTag::Protected(true) => (Tags::from([(tags::PROTECTED.to_owned(), "true".to_owned())]), &[]),
         AnchorTag::Protected(false) => (Tags::new(), &[tags::PROTECTED]),
+        AnchorTag::Note { key, value: Some(value) } => (Tags::from([((*key).to_owned(), value.clone())]), &[]),
+        AnchorTag::Note { key, value: None } => (Tags::new(), std::slice::from_ref(key)),
     };
     update_tags(aws, anchor.kind, &anchor.id, &set, removed).await
 }

@@ -51,9 +51,10 @@ use clouds::aws::AwsSettings;
 use clouds::{
     AnchorApi, AnchorResource, AnchorTag, ApplyContext, BackupApi, BackupSpec, BackupState, Bucket, Cloud, CloudRegion,
     ClusterApi, ClusterImport, ClusterRef, ClusterSpec, ClusterState, DiskImageApi, DiskImageSource, DiskImageSpec, DnsApi,
-    ExistingNetwork, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType, NetworkCheck, ObjectApi, OwnershipId,
-    Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk, TargetHealth, TokenIssuer, TokenIssuerApi,
-    TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge, VcpuQuota, Volume, VolumePolicy,
+    DnsSpec, DnsState, ExistingNetwork, ExternalRecord, Image, IntegrationApi, Machine, MachineApi, MachineSpec, MachineType,
+    NetworkCheck, ObjectApi, OwnershipId, Pricing, RegionApi, RegionSpec, RegionState, ResourceKind, Result, RootDisk,
+    TargetHealth, TokenIssuer, TokenIssuerApi, TokenIssuerSpec, Topology, UserDataApi, UserDataTooLarge, VcpuQuota, Volume,
+    VolumePolicy,
 };
 use zeroize::Zeroizing;
 
@@ -179,6 +180,10 @@ impl ClusterApi for Aws {
 
 #[async_trait]
 impl IntegrationApi for Aws {
+    fn provider_id(&self, machine: &Machine) -> Option<String> {
+        Some(format!("aws:///{}/{}", machine.zone, machine.id))
+    }
+
     async fn record_previous_issuer(&self, cluster: &ClusterRef, url: &str) -> Result<()> {
         integration::record_previous_issuer(self, &cluster.anchor_id, url).await
     }
@@ -215,6 +220,24 @@ impl DnsApi for Aws {
 
     async fn dns_zone(&self, zone: &str) -> Result<clouds::DnsZone> {
         region::dns_zone(self, zone).await
+    }
+
+    async fn apply_external_record(
+        &self,
+        record: &ExternalRecord,
+        spec: &DnsSpec,
+        address: &str,
+        tags: &tags::Tags,
+    ) -> Result<()> {
+        region::external_record::apply(self, record, spec, address, tags).await
+    }
+
+    async fn read_external_record(&self, record: &ExternalRecord) -> Result<Option<(DnsState, String)>> {
+        region::external_record::read(self, record).await
+    }
+
+    async fn delete_external_record(&self, record: &ExternalRecord) -> Result<()> {
+        region::external_record::delete(self, record).await
     }
 }
 

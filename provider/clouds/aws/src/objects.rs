@@ -57,7 +57,7 @@ pub(crate) async fn find(aws: &Aws, name: &str, owner: Option<&str>) -> Result<S
             Err(failure) if failure.is(&["AccessDenied"]) => {
                 let message = format!(
                     "{}\n\nS3 also denies it if the bucket does not belong to account `{owner}`. Check the name of the bucket. To \
-                     use one of another account, set `expected_bucket_owner`.",
+                     use one of another account, set `aws.expected_bucket_owner`.",
                     failure.message
                 );
                 return Err(Error::Denied { operation: "s3:GetEncryptionConfiguration", object, message });

@@ -14,6 +14,8 @@ use crate::client::DigitalOcean;
 use crate::naming;
 use crate::records::Record;
 
+const MAX_DESCRIPTION: usize = 255;
+
 #[derive(Clone)]
 pub(crate) struct Anchor {
     kind: ResourceKind,
@@ -26,21 +28,26 @@ pub(crate) struct Anchor {
 impl Anchor {
     fn of_region(vpc: &Vpc) -> Option<Self> {
         let scope = naming::scope_of(&vpc.name, &vpc.region)?;
-        let field = |key: &str| vpc.description.split(' ').find_map(|word| word.strip_prefix(key)?.strip_prefix('='));
+        let fields =
+            vpc.description.split(' ').filter(|word| word.starts_with(tags::PREFIX)).filter_map(|word| word.split_once('='));
+        let mut fields: Tags = fields.map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
         let record = Record {
             id: vpc.id.clone(),
             name: scope.region.clone(),
-            ownership_id: field(tags::OWNERSHIP_ID).map(str::to_owned),
+            ownership_id: fields.remove(tags::OWNERSHIP_ID),
             // A VPC whose description somebody has replaced can be imported, but is never adopted.
-            completion: field(tags::COMPLETION).unwrap_or(tags::FINISHED).to_owned(),
+            completion: fields.remove(tags::COMPLETION).unwrap_or_else(|| tags::FINISHED.to_owned()),
             protected: false,
             tags: Tags::new(),
+            notes: fields,
+            integration: None,
         };
         Some(Self { kind: ResourceKind::Region, scope, vpc: vpc.clone(), record })
     }
 
     pub(crate) fn resource(&self) -> AnchorResource {
-        let Record { id, name, ownership_id, completion, protected, mut tags } = self.record.clone();
+        let Record { id, name, ownership_id, completion, protected, mut tags, notes, .. } = self.record.clone();
+        tags.extend(notes);
         let finished = completion == tags::FINISHED;
         tags.insert(tags::COMPLETION.to_owned(), completion);
         tags.extend(protected.then(|| (tags::PROTECTED.to_owned(), true.to_string())));
@@ -120,6 +127,11 @@ pub(crate) async fn update(cloud: &DigitalOcean, mut anchor: Anchor, change: imp
     }
     if anchor.kind == ResourceKind::Region {
         let description = description(anchor.record.ownership_id.as_deref().unwrap_or_default(), &anchor.record.completion);
+        let description = anchor.record.notes.iter().fold(description, |text, (key, value)| format!("{text} {key}={value}"));
+        if description.len() > MAX_DESCRIPTION {
+            let message = format!("it has room for {MAX_DESCRIPTION} characters. Choose a shorter DNS name");
+            return Err(Error::Unsupported { feature: format!("`{description}` as the description of a VPC"), message });
+        }
         cloud.api.update(Method::PATCH, &anchor.vpc, &json!({ "description": description })).await?;
         cloud.api.wait(&anchor.vpc, "updated", |vpc| vpc.description != anchor.vpc.description).await?;
     } else {
@@ -140,6 +152,8 @@ impl AnchorApi for DigitalOcean {
         let change = |record: &mut Record| match tag {
             AnchorTag::Owner(owner) => record.ownership_id = Some(owner.0.clone()),
             AnchorTag::Protected(protected) => record.protected = *protected,
+            AnchorTag::Note { key, value: Some(value) } => drop(record.notes.insert((*key).to_owned(), value.clone())),
+            AnchorTag::Note { key, value: None } => drop(record.notes.remove(*key)),
             AnchorTag::Finished => tags::FINISHED.clone_into(&mut record.completion),
             AnchorTag::Restoring(_) if record.completion == tags::FINISHED => {}
             AnchorTag::Restoring(true) => tags::RESTORING.clone_into(&mut record.completion),

@@ -9,8 +9,8 @@ use crate::anchors::{self, Anchor};
 use crate::api::{CACHED, FRESH};
 use crate::client::DigitalOcean;
 use crate::records::Record;
+use crate::requests::if_exists;
 use crate::spaces::{Space, Xml};
-use crate::transport::if_exists;
 
 /// ID of the provider's lifecycle rule. Other rules stay as they are.
 const RULE: &str = "inferadb";

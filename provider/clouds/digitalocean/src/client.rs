@@ -10,8 +10,8 @@ use zeroize::Zeroizing;
 
 use crate::api::Api;
 use crate::records::Records;
+use crate::requests::Sender;
 use crate::spaces::{AccessKey, Spaces};
-use crate::transport::Transport;
 
 pub(crate) struct DigitalOcean {
     pub(crate) cloud_region: CloudRegion,
@@ -42,15 +42,15 @@ impl DigitalOcean {
             return Err(Error::MissingCredentials { cloud: "DigitalOcean", message });
         };
         let cloud_region = CloudRegion { provider_type: ProviderType::DigitalOcean, provider_region: region.to_owned() };
-        let transport = Arc::new(Transport::default());
+        let sender = Arc::new(Sender::default());
 
         let url = settings.api_endpoint.or_else(|| variable("DIGITALOCEAN_API_URL"));
-        let api = Api::new(Arc::clone(&transport), url.as_deref().unwrap_or("https://api.digitalocean.com"), token)?;
+        let api = Api::new(Arc::clone(&sender), url.as_deref().unwrap_or("https://api.digitalocean.com"), token)?;
 
         let url = settings.spaces_endpoint.or_else(|| variable("SPACES_ENDPOINT_URL"));
         let url = url.as_deref().unwrap_or("https://{{.Region}}.digitaloceanspaces.com");
         let bucket_region = (cloud_region.descriptor().bucket_region)(region);
-        let spaces = Spaces::new(transport, url, bucket_region, Arc::new(AccessKey { id, secret }))?;
+        let spaces = Spaces::new(sender, url, bucket_region, Arc::new(AccessKey { id, secret }))?;
 
         let records = Records::new(spaces.clone());
         Ok(Self { cloud_region, api, spaces, records, new_targets: Mutex::default(), importing: Mutex::default() })

@@ -11,7 +11,7 @@ use crate::api::types::{Droplet, Image, Resource};
 use crate::api::{Api, CACHED, FRESH, LISTING_DELAY};
 use crate::client::DigitalOcean;
 use crate::naming;
-use crate::transport::if_exists;
+use crate::requests::if_exists;
 
 /// DigitalOcean has no other.
 pub(crate) const ARCHITECTURE: &str = "amd64";

@@ -4,7 +4,7 @@
 //! load balancer, imported images and Droplets. A backup store is a record and a bucket.
 //!
 //! Start reading in [`region`], [`cluster`], [`machines`] and [`backup`]. They use, from top to bottom: [`anchors`], [`records`],
-//! [`api`] and [`spaces`], and [`transport`].
+//! [`api`] and [`spaces`], and [`requests`].
 
 mod anchors;
 mod api;
@@ -12,14 +12,15 @@ mod backup;
 mod client;
 mod cluster;
 mod images;
+mod integration;
 mod load_balancer;
 mod machines;
 mod naming;
 mod records;
 mod region;
+mod requests;
 mod spaces;
 mod tags;
-mod transport;
 
 use std::sync::Arc;
 
@@ -53,6 +54,4 @@ impl Cloud for DigitalOcean {
 }
 
 impl clouds::GroupApi for DigitalOcean {}
-impl clouds::IntegrationApi for DigitalOcean {}
 impl clouds::SecretApi for DigitalOcean {}
-impl clouds::TokenIssuerApi for DigitalOcean {}

@@ -25,15 +25,21 @@ pub(crate) struct Balancer<'a> {
     purpose: &'static str,
     /// Its own port, and that of the targets. There is one health check, for the first.
     pub(crate) ports: [(u16, u16); 2],
+    proxy_protocol: bool,
 }
 
 impl<'a> Balancer<'a> {
     pub(crate) fn ingress(vpc: &'a Vpc) -> Self {
-        Self { vpc, anchor_id: &vpc.id, purpose: "ingress", ports: [(443, 30443), (80, 30080)] }
+        Self { vpc, anchor_id: &vpc.id, purpose: "ingress", ports: [(443, 30443), (80, 30080)], proxy_protocol: false }
     }
 
     pub(crate) fn api(vpc: &'a Vpc, cluster_id: &'a str) -> Self {
-        Self { vpc, anchor_id: cluster_id, purpose: "api", ports: [(6443, 6443), (50000, 50000)] }
+        Self { vpc, anchor_id: cluster_id, purpose: "api", ports: [(6443, 6443), (50000, 50000)], proxy_protocol: false }
+    }
+
+    /// Sets whether it sends version 1 of the PROXY protocol.
+    pub(crate) fn with_proxy_protocol(self, proxy_protocol: bool) -> Self {
+        Self { proxy_protocol, ..self }
     }
 
     fn name(&self) -> String {
@@ -85,13 +91,13 @@ impl<'a> Balancer<'a> {
         }
     }
 
-    /// Returns whether it has the settings that no attribute changes.
+    /// Returns whether it has these settings, except for its allow list.
     pub(crate) fn is_intact(&self, existing: &LoadBalancer) -> bool {
         existing.name == self.name()
             && existing.tag == self.target_tag()
             && self.has_rules(existing)
             && existing.health_check == self.health_check()
-            && !existing.enable_proxy_protocol
+            && existing.enable_proxy_protocol == self.proxy_protocol
             && existing.firewall.deny.iter().all(|entry| entry == EVERYONE)
     }
 
@@ -105,6 +111,7 @@ impl<'a> Balancer<'a> {
             "tag": self.target_tag(),
             "forwarding_rules": self.rules(),
             "health_check": self.health_check(),
+            "enable_proxy_protocol": self.proxy_protocol,
             "firewall": lists,
         })
     }

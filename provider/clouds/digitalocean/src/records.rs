@@ -35,6 +35,16 @@ pub(crate) struct Record {
     pub(crate) protected: bool,
     /// The user's tags.
     pub(crate) tags: Tags,
+    /// See [`clouds::AnchorTag::Note`].
+    pub(crate) notes: Tags,
+    pub(crate) integration: Option<Integration>,
+}
+
+/// What a cluster with `cloud_integration` records.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Integration {
+    pub(crate) issuer: Option<String>,
+    pub(crate) previous_issuer: Option<String>,
 }
 
 impl Record {
@@ -46,6 +56,8 @@ impl Record {
             completion: tags::UNFINISHED.to_owned(),
             protected: false,
             tags: tags.clone(),
+            notes: Tags::new(),
+            integration: None,
         }
     }
 }

@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use crate::api::types::{Droplet, Tag};
 use crate::api::{Api, parse};
 use crate::naming;
-use crate::transport::if_exists;
+use crate::requests::if_exists;
 
 /// A key and a value of the provider on a Droplet: `inferadb:CLUSTER_ID:KEY:VERSION:VALUE`.
 ///

@@ -124,6 +124,10 @@ pub(crate) async fn set_tag(docker: &Docker, anchor: &AnchorResource, object: &T
         AnchorTag::Restoring(false) => clear_flag(docker, object, &volumes, RESTORING).await,
         AnchorTag::Protected(true) => set_flag(docker, object, PROTECTED).await,
         AnchorTag::Protected(false) => clear_flag(docker, object, &volumes, PROTECTED).await,
+        AnchorTag::Note { key, .. } => Err(clouds::Error::Unsupported {
+            feature: format!("tag `{key}`"),
+            message: "other clouds cannot reach a Docker engine".to_owned(),
+        }),
     }
 }
 

@@ -1,7 +1,7 @@
 //! AWS' cloud controller manager (kubernetes/cloud-provider-aws). It initializes nodes, and creates load balancers for Services.
 
 use super::naming;
-use crate::CloudController;
+use crate::integration::{CloudController, ControllerInput, CredentialProvider, without_comments};
 
 /// Its release for each minor version of Kubernetes. A test compares them with `versions.yaml`.
 const VERSIONS: &[(u16, &str)] = &[
@@ -24,10 +24,17 @@ pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
     name: "cloud-controller-manager-aws",
     manifest,
     cluster_id: naming::cluster_name,
-    provider_id: |zone, instance_id| format!("aws:///{zone}/{instance_id}"),
+    credential_provider: Some(CREDENTIAL_PROVIDER),
+    token_secret: None,
+    permissions_hint: "If AWS denies its requests, check `aws.permissions_boundary` and `aws.control_plane_instance_profile`.",
+};
+
+const CREDENTIAL_PROVIDER: CredentialProvider = CredentialProvider {
+    registry: "ECR",
+    extension: "siderolabs/ecr-credential-provider",
     // The hosts of private registries, by `ecrPrivateHostPattern` in `cmd/ecr-credential-provider`. A `*` matches within one
     // label.
-    credential_provider: r#"{
+    config: r#"{
         "apiVersion": "kubelet.config.k8s.io/v1",
         "kind": "CredentialProviderConfig",
         "providers": [{
@@ -43,12 +50,10 @@ pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
             ]
         }]
     }"#,
-    credential_provider_since: 12,
+    since: 12,
 };
 
-fn manifest(cluster_id: &str, kubernetes_minor: u16) -> Option<String> {
+fn manifest(ControllerInput { cluster_id, kubernetes_minor, .. }: ControllerInput<'_>) -> Option<String> {
     let (_, version) = VERSIONS.iter().find(|(minor, _)| *minor == kubernetes_minor)?;
-    // Without comments, because user data is scarce.
-    let lines = include_str!("controller.yaml").split_inclusive('\n').filter(|line| !line.trim_start().starts_with('#'));
-    Some(lines.collect::<String>().replace("${VERSION}", version).replace("${CLUSTER_ID}", cluster_id))
+    Some(without_comments(include_str!("controller.yaml")).replace("${VERSION}", version).replace("${CLUSTER_ID}", cluster_id))
 }

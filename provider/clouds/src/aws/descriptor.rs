@@ -7,11 +7,9 @@ use crate::descriptor::{
 };
 use crate::{Alias, ProviderType};
 
-/// Default type of root disks.
-pub(crate) const DISK_TYPE: &str = "gp3";
 /// Types of root disks. `io1` and `io2` need a number of IOPS, and nothing boots from `st1` and `sc1` (EBS user guide, "Amazon
 /// EBS volume types").
-pub(crate) const DISK_TYPES: &[&str] = &[DISK_TYPE, "gp2"];
+const DISK_TYPES: &[&str] = &["gp3", "gp2"];
 
 /// Maximum number of inbound rules in a security group.
 pub const MAX_RULES: usize = 60;
@@ -43,10 +41,14 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     regions: REGIONS,
     region_aliases: REGION_ALIASES,
     machine_type_aliases: MACHINE_TYPE_ALIASES,
+    disk_types: DISK_TYPES,
+    key_region: super::arn::region,
+    dns_region: Some("us-east-1"),
     capabilities: Capabilities {
         dns: Support::Supported,
         dns_failover: Support::Supported,
         firewall: Support::Supported,
+        internal_firewall: Support::Supported,
         separate_api_firewalls: Support::Supported,
         durable_backups: Support::Supported,
         backup_archive: Support::Supported,
@@ -60,6 +62,13 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         groups: Support::Supported,
         root_disks: Support::Supported,
         cloud_integration: Support::Supported,
+        zones: Support::Supported,
+        spot_max_price: Support::Supported,
+        spot_on_demand_base: Support::Supported,
+        spot_instance_types: Support::Supported,
+        disk_type_changes: Support::Supported,
+        late_integration: Support::Supported,
+        registry_credentials: Support::Supported,
         rebuilds_machines: false,
     },
     config_patches: |_| Vec::new(),
@@ -74,6 +83,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reserved_keys: &[DISPLAY_TAG],
         reserved_prefixes: &["aws:"],
         symbols: Some("_.:/=+-@"),
+        lower_case: false,
     }),
     account_id_format: AccountIdFormat {
         description: "the 12 digits of an AWS account",

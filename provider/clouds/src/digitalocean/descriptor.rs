@@ -2,9 +2,17 @@
 
 use serde_json::json;
 
+use super::controller::CLOUD_CONTROLLER;
 use crate::capabilities::{Capabilities, Support};
 use crate::cloud_region::ProviderType;
 use crate::descriptor::{AccountIdFormat, ConfigPatchInput, Descriptor, TalosInstaller};
+
+const NO_GROUPS: Support = Support::Unsupported(
+    "DigitalOcean has no spot Droplets, and the cluster autoscaler cannot resize its pools. Scale with `count`.",
+);
+
+const NO_ROOT_DISKS: Support =
+    Support::Unsupported("The size of a Droplet includes its disk. For more space, change `machine_type`.");
 
 /// DigitalOcean.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
@@ -13,18 +21,20 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     regions: &["ams3", "blr1", "fra1", "lon1", "nyc1", "nyc2", "nyc3", "sfo2", "sfo3", "sgp1", "syd1", "tor1"],
     region_aliases: &[("sfo1", "sfo3")],
     machine_type_aliases: &[("small", "s-2vcpu-4gb"), ("medium", "s-4vcpu-8gb"), ("large", "s-8vcpu-16gb")],
+    disk_types: &[],
+    key_region: |_| None,
+    dns_region: None,
     capabilities: Capabilities {
         dns: Support::Supported,
         dns_failover: Support::Unsupported(
-            "DigitalOcean's DNS has no failover. For failover, point records of another DNS service to `ingress_address`.",
+            "DigitalOcean's DNS has no failover. To use Route 53, set `provider_type = \"aws\"` in `dns`.",
         ),
         firewall: Support::Supported,
+        internal_firewall: Support::Unsupported("The load balancers have public addresses."),
         separate_api_firewalls: Support::Unsupported("A load balancer on DigitalOcean has one allow list for all its ports."),
         durable_backups: Support::Supported,
         backup_archive: Support::Unsupported("Spaces cannot move objects to another storage class."),
-        backup_replicas: Support::Unsupported(
-            "Spaces cannot replicate buckets. For a second copy, run another backup to a backup store in another region.",
-        ),
+        backup_replicas: Support::Unsupported("Spaces cannot replicate buckets. To use S3, set `cloud_region`."),
         bucket_security: Support::Unsupported("Spaces has no KMS keys, and the provider uses only the buckets of your team."),
         existing_networks: Support::Unsupported("On DigitalOcean, the provider creates a VPC for each region from `cidr_block`."),
         private_topology: Support::Unsupported(
@@ -33,15 +43,18 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         published_ports: Support::Unsupported(
             "Load balancers on DigitalOcean have their own addresses and listen on ports 80 and 443.",
         ),
-        proxy_protocol: Support::Unsupported("DigitalOcean's API cannot select version 2 of the PROXY protocol."),
+        proxy_protocol: Support::Supported,
         extensions: Support::Supported,
-        groups: Support::Unsupported(
-            "DigitalOcean has no spot Droplets, and the cluster autoscaler cannot resize its pools. Scale with `count`.",
-        ),
-        root_disks: Support::Unsupported("The size of a Droplet includes its disk. For more space, change `machine_type`."),
-        cloud_integration: Support::Unsupported(
-            "DigitalOcean has no roles for nodes or pods, and the provider does not install its cloud controller manager.",
-        ),
+        groups: NO_GROUPS,
+        root_disks: NO_ROOT_DISKS,
+        cloud_integration: Support::Supported,
+        zones: Support::Unsupported("A region of DigitalOcean is one data center. To survive its loss, add a second region."),
+        spot_max_price: NO_GROUPS,
+        spot_on_demand_base: NO_GROUPS,
+        spot_instance_types: NO_GROUPS,
+        disk_type_changes: NO_ROOT_DISKS,
+        late_integration: Support::Supported,
+        registry_credentials: Support::Unsupported("Droplets have no identity. Use image pull secrets."),
         rebuilds_machines: false,
     },
     config_patches,
@@ -68,7 +81,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         official_schematic: "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba",
         official_extensions: &[],
     }),
-    cloud_controller: None,
+    cloud_controller: Some(CLOUD_CONTROLLER),
 };
 
 /// A Droplet has a public and a private interface, and the kubelet and etcd would take the first address that they find
@@ -81,5 +94,5 @@ fn config_patches(input: ConfigPatchInput<'_>) -> Vec<String> {
         json!({ "machine": { "kubelet": { "nodeIP": node_ip } } })
     };
     let etcd = input.is_control_plane.then(|| json!({ "cluster": { "etcd": { "advertisedSubnets": [input.node_cidr] } } }));
-    std::iter::once(kubelet).chain(etcd).map(|patch| patch.to_string()).collect()
+    std::iter::once(kubelet).chain(etcd).map(|patch| patch.to_string()).chain(input.deny_metadata_to_pods()).collect()
 }

@@ -19,16 +19,24 @@ const NO_DURABLE_BACKUPS: Support = Support::Unsupported(
      or replicas. Everyone who can use the Docker engine can read its keys.",
 );
 
+const NO_GROUPS: Support = Support::Unsupported("A Docker engine does not launch nodes by itself.");
+
+const NO_ROOT_DISKS: Support = Support::Unsupported("On Docker, nodes store their data in volumes without a size limit.");
+
 /// Docker.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     provider_type: ProviderType::Docker,
     regions: &[REGION],
     region_aliases: &[(REGION, REGION)],
     machine_type_aliases: MACHINE_TYPE_ALIASES,
+    disk_types: &[],
+    key_region: |_| None,
+    dns_region: None,
     capabilities: Capabilities {
         dns: NO_DNS,
         dns_failover: NO_DNS,
         firewall: NO_FIREWALL,
+        internal_firewall: Support::Unsupported("Docker has no firewall."),
         separate_api_firewalls: NO_FIREWALL,
         durable_backups: NO_DURABLE_BACKUPS,
         backup_archive: NO_DURABLE_BACKUPS,
@@ -43,9 +51,16 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
             "Docker hides the addresses of clients that connect to a port on the host's loopback address.",
         ),
         extensions: Support::Unsupported("Talos in containers has no system extensions."),
-        groups: Support::Unsupported("A Docker engine does not launch nodes by itself."),
-        root_disks: Support::Unsupported("On Docker, nodes store their data in volumes without a size limit."),
+        groups: NO_GROUPS,
+        root_disks: NO_ROOT_DISKS,
         cloud_integration: Support::Unsupported("A Docker engine has no cloud controller manager and no IAM roles."),
+        zones: Support::Unsupported("A Docker engine is one zone."),
+        spot_max_price: NO_GROUPS,
+        spot_on_demand_base: NO_GROUPS,
+        spot_instance_types: NO_GROUPS,
+        disk_type_changes: NO_ROOT_DISKS,
+        late_integration: Support::Unsupported("A Docker engine has no cloud controller manager."),
+        registry_credentials: Support::Unsupported("Containers have no identity. Use image pull secrets."),
         rebuilds_machines: true,
     },
     config_patches: |_| Vec::new(),
@@ -58,6 +73,7 @@ pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
         reserved_keys: &[],
         reserved_prefixes: &TOOL_PREFIXES,
         symbols: None,
+        lower_case: false,
     }),
     account_id_format: AccountIdFormat { description: "the ID of a Docker engine", is_valid: is_engine_id },
     ingress_ports: &[(80, 8080), (443, 8443)],

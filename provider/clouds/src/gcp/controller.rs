@@ -21,7 +21,7 @@ pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
 mod tests {
     #[test]
     fn has_the_version_of_versions_yaml() {
-        let entry = format!("gcp_cloud_controller_manager:\n  version: {}\n", super::VERSION);
+        let entry = format!("gcp_cloud_controller_manager:\n  preferred: {}\n", super::VERSION);
         assert!(include_str!("../../../../versions.yaml").contains(&entry));
     }
 }

@@ -4,9 +4,9 @@ use clouds::{ArchiveClass, ProviderType};
 use tf_provider::{Diagnostic, Diagnostics, path};
 
 use crate::backup::model::BackupModel;
+use crate::backup::state::member_id;
 use crate::capabilities;
 use crate::deletion_protection;
-use crate::ids::RegionId;
 
 /// Checks combinations of attributes.
 pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagnostics) {
@@ -21,7 +21,7 @@ pub(in crate::backup) fn validate(config: &BackupModel, diagnostics: &mut Diagno
                 .at(path!("archive_after_days")),
         );
     }
-    let Some(region) = config.region_id.as_str().and_then(|id| id.parse::<RegionId>().ok()) else { return };
+    let Some(region) = member_id(config).ok().map(|id| id.region) else { return };
     check_capabilities(region.cloud_region.provider_type, config, diagnostics);
     if !region.cloud_region.descriptor().capabilities.backup_replicas.is_supported() {
         return;
@@ -75,7 +75,7 @@ pub(super) fn retention_warnings(prior: Option<&BackupModel>, plan: &BackupModel
             ))
             .at(path!("retention_days")),
     ];
-    let region = plan.region_id.as_str().and_then(|id| id.parse::<RegionId>().ok());
+    let region = member_id(plan).ok().map(|id| id.region);
     let class = region.and_then(|region| region.cloud_region.descriptor().archive.as_ref());
     if let (Some(archive), Some(ArchiveClass { name, minimum_days })) = (plan.archive_after_days.known(), class)
         && retention - archive < *minimum_days
@@ -104,7 +104,7 @@ mod tests {
     use crate::ids::MemberId;
 
     fn model(archive: Option<i64>, retention: Option<i64>) -> BackupModel {
-        let id = MemberId::from_import("production/nyc1/inferadb-prod-fdb-backup").unwrap();
+        let id = MemberId::parse("production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup").unwrap();
         BackupModel { archive_after_days: archive.into(), retention_days: retention.into(), ..new_state(&id) }
     }
 
@@ -140,11 +140,7 @@ mod tests {
         assert_eq!(check(&model(Some(7), Some(8))), "");
         insta::assert_snapshot!(check(&model(Some(30), Some(30))), @"archive_after_days: Objects would be deleted before they are archived: `archive_after_days` (30) must be less than `retention_days` (30). Decrease or remove `archive_after_days`.");
         let replica = |region: &str| BackupModel {
-            replica: Value::Known(Replica {
-                provider_region: region.into(),
-                name: Value::Null,
-                permissions_boundary: Value::Null,
-            }),
+            replica: Value::Known(Replica { provider_region: region.into(), name: Value::Null, aws: Value::Null }),
             ..model(None, None)
         };
         assert_eq!(check(&replica("sfo1")), "");

@@ -3,9 +3,8 @@
 use tf_provider::{Diagnostic, PlanContext, Value, path};
 
 use crate::backup::model::{BackupModel, Replica};
-use crate::backup::state::replica_name;
+use crate::backup::state::{bucket_cloud, replica_name};
 use crate::backup::validators;
-use crate::ids::RegionId;
 use crate::provider_data::ProviderData;
 
 /// Plans the name of the replica bucket. Without a replica, the computed attributes for it are null.
@@ -39,7 +38,7 @@ fn default_name(bucket: &Value<String>) -> Result<Value<String>, Diagnostic> {
 
 /// Keeps the region's name as it is in the state if the configuration has another name for the same region.
 pub(super) fn keep_region_name(prior: &BackupModel, plan: &mut BackupModel) {
-    let cloud = prior.region_id.as_str().and_then(|id| id.parse::<RegionId>().ok()).map(|id| id.cloud_region.provider_type);
+    let cloud = bucket_cloud(prior);
     let (Some(cloud), Some(existing), Some(planned)) = (cloud, prior.replica.known(), plan.replica.known_mut()) else { return };
     let region = |name: &Value<String>| name.as_str().and_then(|name| cloud.descriptor().region(name).ok());
     if region(&existing.provider_region).is_some_and(|existing| region(&planned.provider_region) == Some(existing)) {
@@ -83,7 +82,7 @@ pub(super) fn plan_former_replicas(
 
 /// Returns the cloud's region and the bucket name of the replica, if both are known.
 fn location(model: &BackupModel) -> Option<(String, String)> {
-    let cloud = model.region_id.as_str()?.parse::<RegionId>().ok()?.cloud_region.provider_type;
+    let cloud = bucket_cloud(model)?;
     let replica = model.replica.known()?;
     let region = cloud.descriptor().region(replica.provider_region.as_str()?).ok()?;
     Some((region.to_owned(), replica.name.as_str()?.to_owned()))
@@ -152,16 +151,12 @@ mod tests {
     use crate::ids::MemberId;
 
     fn without_replica() -> BackupModel {
-        new_state(&MemberId::from_import("production/nyc1/inferadb-prod-fdb-backup").unwrap())
+        new_state(&MemberId::parse("production/aws/us-east-1/nyc1/inferadb-prod-fdb-backup").unwrap())
     }
 
     fn with_replica(region: &str, name: &str, former: &[&str]) -> BackupModel {
         BackupModel {
-            replica: Value::Known(Replica {
-                provider_region: region.into(),
-                name: name.into(),
-                permissions_boundary: Value::Null,
-            }),
+            replica: Value::Known(Replica { provider_region: region.into(), name: name.into(), aws: Value::Null }),
             replication_role: "arn:aws:iam::123456789012:role/r".into(),
             former_replicas: Value::Known(former.iter().map(|bucket| Value::from(*bucket)).collect()),
             ..without_replica()

@@ -90,7 +90,7 @@ pub(crate) async fn converge(run: &Run<'_>, mut keyring: Keyring) -> Result<(Key
     }
 }
 
-fn connect(run: &Run<'_>, keyring: &Keyring) -> Result<Operation<'static>, Diagnostics> {
+pub(crate) fn connect(run: &Run<'_>, keyring: &Keyring) -> Result<Operation<'static>, Diagnostics> {
     let (talos, kubernetes) = keyring.connect(&endpoint(&run.cluster.api_address))?;
     Ok(Operation { talos, kubernetes, deadline: run.deadline, drain_timeout: run.spec.drain_timeout, progress: &|_: &str| {} })
 }

@@ -1,5 +1,6 @@
 //! Runs the planner's steps. Start with `converge`.
 
+pub(crate) mod controller_token;
 pub(crate) mod converge;
 mod dispatch;
 mod errors;

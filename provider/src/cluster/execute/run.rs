@@ -26,6 +26,7 @@ use crate::cluster::spec::nodes::DesiredNode;
 use crate::cluster::spec::planning::Zones;
 use crate::cluster::state::recorder::StateRecorder;
 use crate::diagnostics;
+use crate::provider_data::ProviderData;
 
 /// How long a node or the Kubernetes API may take to respond again.
 pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_mins(5);
@@ -34,6 +35,7 @@ pub(crate) const BOOT_TIMEOUT: Duration = Duration::from_mins(20);
 
 /// What stays the same during an apply.
 pub(crate) struct Run<'a> {
+    pub(crate) provider: &'a ProviderData,
     pub(crate) spec: &'a Spec,
     pub(crate) mode: Mode<'a>,
     pub(crate) region_context: &'a RegionContext,

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use clouds::aws::arn;
 use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Model, Set, Timeouts, Value, parse_duration, path};
 
@@ -11,6 +10,7 @@ use super::node::Node;
 use super::pools::{ControlPlane, WorkerPool};
 use super::snapshots::{EtcdSnapshots, RestoreFrom};
 use super::validators;
+use crate::cloud_blocks::{AwsCluster, DigitalOceanCluster, GcpCluster};
 use crate::ids::RegionId;
 
 const DEFAULT_DRAIN_TIMEOUT: Duration = Duration::from_mins(15);
@@ -43,8 +43,9 @@ pub(crate) struct ClusterModel {
     /// Nodes do not reboot.
     #[attr(required, validate = validators::kubernetes_version)]
     pub(crate) kubernetes_version: Value<String>,
-    /// Image for new nodes: an AMI ID on AWS, the ID of a custom image on DigitalOcean, or an image reference such as
-    /// `ghcr.io/siderolabs/talos:v1.14.1` on Docker. Defaults to the official image of `talos_version`.
+    /// Image for new nodes: an AMI ID on AWS, `projects/PROJECT/global/images/NAME` on Google Cloud, the ID of a custom image on
+    /// DigitalOcean, or an image reference such as `ghcr.io/siderolabs/talos:v1.14.1` on Docker. Defaults to the official image
+    /// of `talos_version`.
     #[attr(optional)]
     pub(crate) image: Value<String>,
     /// Names of system extensions, such as `siderolabs/iscsi-tools`, in addition to those of the official images. If you change
@@ -78,7 +79,7 @@ pub(crate) struct ClusterModel {
     /// Whether the API load balancer has a public address. Always `true` in a region with `topology = "public"`. Defaults to
     /// `false` in a private region. To set it to `true` there, also set `kubernetes_api_allowed_cidrs` and
     /// `talos_api_allowed_cidrs`. Without a public address, Terraform needs a route to the region's network. You cannot
-    /// change this attribute on an existing cluster. Only supported on AWS.
+    /// change this attribute on an existing cluster. Only supported on AWS and Google Cloud.
     #[attr(optional, computed)]
     pub(crate) public_endpoint: Value<bool>,
     /// Additional host names and IP addresses for the certificates of the Kubernetes API and the Talos API.
@@ -91,34 +92,25 @@ pub(crate) struct ClusterModel {
     /// Whether to store `kubeconfig` and `talosconfig` in the state.
     #[attr(optional, default = false)]
     pub(crate) credentials_in_state: Value<bool>,
-    /// Whether the cluster can use AWS: nodes get IAM roles, the cloud controller manager runs, and pods can assume IAM roles.
-    /// Defaults to `true` for new clusters on AWS. You can enable it on a running cluster with Talos v1.13 or later, but you
-    /// cannot disable it. Only supported on AWS.
+    /// Whether the cluster can use its cloud: the cloud controller manager runs and, where the cloud has roles, nodes and pods
+    /// can get them. Defaults to `true` for new clusters, on DigitalOcean only with `digitalocean.controller_token`. On AWS and
+    /// DigitalOcean, you can enable it on a running cluster with Talos v1.13 or later. You cannot disable it. Not supported on
+    /// Docker.
     #[attr(optional, computed)]
     pub(crate) cloud_integration: Value<bool>,
-    /// URL of the issuer of service-account tokens. Defaults to a public S3 bucket that the provider creates. If your account
-    /// blocks public buckets, set it to an `https` URL where you publish `oidc_documents`. You cannot change it once the cluster
+    /// URL of the issuer of service-account tokens. On AWS, it defaults to a public S3 bucket that the provider creates. If your
+    /// account blocks public buckets, or if pods on another cloud need AWS roles, set it to an `https` URL where you publish
+    /// `oidc_documents`. You cannot change it once the cluster
     /// has `cloud_integration`.
     #[attr(optional, computed, validate = validators::issuer_url)]
     pub(crate) oidc_issuer_url: Value<String>,
-    /// Name of an existing IAM instance profile for the control-plane nodes. Defaults to one that the provider creates. If you
-    /// change it, the nodes keep running.
-    #[attr(optional, validate = validators::instance_profile)]
-    pub(crate) control_plane_instance_profile: Value<String>,
-    /// Name of an existing IAM instance profile for the workers. Defaults to one that the provider creates. If you change it, the
-    /// nodes keep running, except for those of spot and autoscaling pools, which are replaced. While such pools exist, you cannot
-    /// switch from the provider's profile to your own.
-    #[attr(optional, validate = validators::instance_profile)]
-    pub(crate) worker_instance_profile: Value<String>,
-    /// ARN of an IAM policy to use as the permissions boundary of the roles that the provider creates for the nodes.
-    #[attr(optional, validate = arn::validate_policy)]
-    pub(crate) permissions_boundary: Value<String>,
-    /// Whether kubelets pull images from ECR with the IAM role of their node. Requires the extension
+    /// Whether kubelets pull images from the cloud's registry with the role of their node. Only supported on AWS.
+    /// Requires the extension
     /// `siderolabs/ecr-credential-provider`, which the official images have since Talos v1.12. Defaults to `true` for new
     /// clusters with `cloud_integration` and such an image.
     #[attr(optional, computed)]
-    pub(crate) ecr_credentials: Value<bool>,
-    /// Whether to delete the EBS volumes of PersistentVolumes when the cluster is destroyed or replaced. Apply this setting
+    pub(crate) registry_credentials: Value<bool>,
+    /// Whether to delete the cloud's volumes of PersistentVolumes when the cluster is destroyed or replaced. Apply this setting
     /// before you destroy the cluster. Defaults to `false`, which keeps the volumes and lists them.
     #[attr(optional)]
     pub(crate) delete_volumes: Value<bool>,
@@ -126,14 +118,6 @@ pub(crate) struct ClusterModel {
     /// that long. Defaults to `15m`.
     #[attr(optional, validate = tf_provider::validate_duration)]
     pub(crate) drain_timeout: Value<String>,
-    /// ARN of the service-linked role that Auto Scaling uses to launch the nodes of spot and autoscaling pools. Defaults to
-    /// `AWSServiceRoleForAutoScaling`, which AWS creates with the first group of an account. Only supported on AWS.
-    #[attr(optional, validate = arn::validate_autoscaling_role)]
-    pub(crate) autoscaling_role_arn: Value<String>,
-    /// ARN of a KMS key in the cluster's cloud region that encrypts the root disks. Defaults to the account's default key for
-    /// EBS. A change applies to new nodes only, and replaces the nodes of spot and autoscaling pools. Only supported on AWS.
-    #[attr(optional, validate = arn::validate_kms_key)]
-    pub(crate) disk_kms_key_arn: Value<String>,
     /// Generations of nodes by name, such as `{ "general-0" = 1 }`. Increase the number of a node to replace it. Each defaults to
     /// 0. Decreasing or removing one has no effect.
     #[attr(optional, validate = validators::generations)]
@@ -158,7 +142,7 @@ pub(crate) struct ClusterModel {
     /// `ready`, or `unfinished` if creation was interrupted.
     #[attr(computed)]
     pub(crate) status: Value<String>,
-    /// Random ownership ID. The provider only changes the cluster if its security group has a tag with this ID.
+    /// Random ownership ID. The provider only changes the cluster if the object in `anchor_id` has this ID.
     #[attr(computed)]
     pub(crate) ownership_id: Value<String>,
     /// Environment that the cluster belongs to.
@@ -176,10 +160,9 @@ pub(crate) struct ClusterModel {
     /// Talos version that the cluster was created with. After an upgrade, nodes keep the machine config defaults of this version.
     #[attr(computed)]
     pub(crate) config_contract: Value<String>,
-    /// ID of the nodes' security group. On DigitalOcean, the ID in the names and tags of the cluster's objects. On Docker, the
-    /// name of the volume that identifies the cluster.
+    /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is the nodes' security group.
     #[attr(computed)]
-    pub(crate) security_group_id: Value<String>,
+    pub(crate) anchor_id: Value<String>,
     /// Out-of-band changes to the cluster's cloud resources, which the next apply reverts. Changes to nodes are in `nodes`. Also
     /// lists copies of a node's instance, such as those that AWS Backup restores. The provider leaves copies alone.
     #[attr(computed)]
@@ -205,9 +188,10 @@ pub(crate) struct ClusterModel {
     /// accept its tokens.
     #[attr(computed)]
     pub(crate) previous_issuer_url: Value<String>,
-    /// ARN of the cluster's IAM OIDC provider, for the trust policies of roles. Null without `cloud_integration`.
+    /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an IAM OIDC provider on AWS, or
+    /// the name of a workload identity pool provider on Google Cloud. Null on other clouds, and without `cloud_integration`.
     #[attr(computed)]
-    pub(crate) oidc_provider_arn: Value<String>,
+    pub(crate) oidc_provider_id: Value<String>,
     /// Documents that must be public at `oidc_issuer_url`, by path: `.well-known/openid-configuration` and `openid/v1/jwks`.
     #[attr(computed)]
     pub(crate) oidc_documents: Value<BTreeMap<String, Value<String>>>,
@@ -237,6 +221,15 @@ pub(crate) struct ClusterModel {
     /// Snapshot of etcd to create the cluster from. It has no effect on an existing cluster.
     #[block]
     pub(crate) restore_from: Value<RestoreFrom>,
+    /// Settings for a cluster on AWS.
+    #[block]
+    pub(crate) aws: Value<AwsCluster>,
+    /// Settings for a cluster on DigitalOcean.
+    #[block]
+    pub(crate) digitalocean: Value<DigitalOceanCluster>,
+    /// Settings for a cluster on Google Cloud.
+    #[block]
+    pub(crate) gcp: Value<GcpCluster>,
     #[block]
     pub(crate) timeouts: Value<Timeouts>,
 }

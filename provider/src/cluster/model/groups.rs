@@ -1,4 +1,4 @@
-//! The blocks that turn a worker pool into Auto Scaling groups.
+//! The blocks that turn a worker pool into groups of instances.
 
 use tf_provider::{Model, Value};
 
@@ -15,16 +15,17 @@ const MIN_PRICE: f64 = 0.001;
 /// Spot Instances of a worker pool.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct Spot {
-    /// Number of nodes that are On-Demand Instances, spread over the zones. The other nodes are Spot Instances.
+    /// Number of nodes that are On-Demand Instances, spread over the zones. The other nodes are Spot Instances. Only supported on
+    /// AWS.
     #[attr(optional, default = 0, validate = validators::worker_count)]
     pub(crate) on_demand_base: Value<i64>,
     /// Instance types to choose from in addition to `machine_type`, such as `t3a.2xlarge`. With more types, AWS interrupts fewer
     /// nodes. They must have the architecture of `machine_type`, and be available in all zones of the pool. If you remove a type,
-    /// its nodes are replaced.
+    /// its nodes are replaced. Only supported on AWS.
     #[attr(optional, computed, validate = instance_types)]
     pub(crate) instance_types: Value<Vec<Value<String>>>,
     /// Maximum price of a Spot Instance in US dollars per hour, such as `0.10`. Defaults to the On-Demand price. It applies to
-    /// new nodes.
+    /// new nodes. Only supported on AWS.
     #[attr(optional, validate = max_price)]
     pub(crate) max_price: Value<String>,
 }

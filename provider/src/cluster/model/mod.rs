@@ -1,5 +1,6 @@
 //! The schema of `inferadb_cluster`.
 
+mod cloud_blocks;
 mod cluster;
 mod groups;
 mod node;
@@ -11,4 +12,4 @@ pub(crate) use self::cluster::{ClusterModel, parse_region_id};
 pub(crate) use self::groups::{Autoscaling, Spot};
 pub(crate) use self::node::{Node, node_state, pool_value};
 pub(crate) use self::pools::{ControlPlane, WorkerPool};
-pub(crate) use self::snapshots::{EtcdSnapshots, RestoreFrom};
+pub(crate) use self::snapshots::RestoreFrom;

@@ -18,11 +18,12 @@ pub(crate) struct ControlPlane {
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
     /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
-    /// a time. Only supported on AWS.
+    /// a time. Only supported on AWS and Google Cloud.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
-    /// Type of the root disk, `gp3` or `gp2`. Only supported on AWS.
-    #[attr(optional, default = clouds::DEFAULT_DISK_TYPE.to_owned(), validate = validators::disk_type)]
+    /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google Cloud. Not supported on other
+    /// clouds.
+    #[attr(optional, computed)]
     pub(crate) disk_type: Value<String>,
     /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
     /// ones in the others, one at a time.
@@ -50,11 +51,12 @@ pub(crate) struct WorkerPool {
     #[attr(required)]
     pub(crate) machine_type: Value<String>,
     /// Size of the root disk in GiB, from 11 to 16384. The disk is encrypted. You can increase it, which reboots the nodes one at
-    /// a time. Only supported on AWS.
+    /// a time. Only supported on AWS and Google Cloud.
     #[attr(optional, default = 50, validate = validators::disk_size)]
     pub(crate) disk_size: Value<i64>,
-    /// Type of the root disk, `gp3` or `gp2`. Only supported on AWS.
-    #[attr(optional, default = clouds::DEFAULT_DISK_TYPE.to_owned(), validate = validators::disk_type)]
+    /// The cloud's type of the root disk. Defaults to `gp3` on AWS, and to `pd-balanced` on Google Cloud. Not supported on other
+    /// clouds.
+    #[attr(optional, computed)]
     pub(crate) disk_type: Value<String>,
     /// Availability zones of the nodes. Defaults to `zones` of the region. If you remove a zone, its nodes are replaced by new
     /// ones in the others.
@@ -84,13 +86,13 @@ pub(crate) struct WorkerPool {
     #[attr(optional, computed)]
     pub(crate) config_patches: Value<Vec<Value<String>>>,
 
-    /// Spot Instances for the pool, in an Auto Scaling group per zone. All nodes get the label
+    /// Spot Instances for the pool, in a group of instances per zone. All nodes get the label
     /// `node.kubernetes.io/lifecycle=spot` and the taint `spot-instance=true:NoSchedule`. Changes of versions, patches, labels,
-    /// taints and disks replace the nodes. Only supported on AWS.
+    /// taints and disks replace the nodes. Only supported on AWS and Google Cloud.
     #[block]
     pub(crate) spot: Value<Spot>,
-    /// Size limits for the cluster autoscaler. The pool gets an Auto Scaling group per zone. Requires `cloud_integration`.
-    /// Changes of versions, patches, labels, taints and disks replace the nodes. Only supported on AWS.
+    /// Size limits for the cluster autoscaler. The pool gets a group of instances per zone. Requires `cloud_integration`.
+    /// Changes of versions, patches, labels, taints and disks replace the nodes. Only supported on AWS and Google Cloud.
     #[block]
     pub(crate) autoscaling: Value<Autoscaling>,
 }

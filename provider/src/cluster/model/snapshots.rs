@@ -1,7 +1,8 @@
 //! The blocks about snapshots of etcd.
 
-use clouds::aws::arn;
 use tf_provider::{Model, Value};
+
+use crate::cloud_blocks::{AwsRestore, AwsSnapshots};
 
 type Validation = Result<(), String>;
 
@@ -11,25 +12,23 @@ const MAX_KEEP: i64 = 1000;
 /// Snapshots of etcd in a bucket.
 #[derive(Model, Clone, PartialEq)]
 pub(crate) struct EtcdSnapshots {
-    /// Name of an existing bucket. It can be in another region. It also stores the secrets of the cluster, encrypted with a KMS
-    /// key, because a snapshot is useless without them. On Docker, the absolute path of an existing directory on the computer
+    /// Name of an existing bucket. It can be in another region. It also stores the secrets of the cluster, in S3 encrypted with a
+    /// KMS key, because a snapshot is useless without them. On Docker, the absolute path of an existing directory on the computer
     /// that runs Terraform, where the files are not encrypted.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
-    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials. Only supported
-    /// on AWS.
-    #[attr(optional, validate = arn::validate_account_id)]
-    pub(crate) expected_bucket_owner: Value<String>,
+    /// Cloud and region of the bucket, such as `aws/us-east-1`, to use S3 from another cloud. Defaults to the cluster's cloud.
+    #[attr(optional, validate = crate::ids::check_bucket_location)]
+    pub(crate) cloud_region: Value<String>,
     /// Folder in the bucket, such as `etcd`. Defaults to the top level.
     #[attr(optional, validate = prefix)]
     pub(crate) prefix: Value<String>,
     /// Number of snapshots to keep, from 1 to 1000. Older ones of this cluster are deleted at the end of a successful apply.
     #[attr(optional, default = 10, validate = keep)]
     pub(crate) keep: Value<i64>,
-    /// ARN of the KMS key that encrypts the snapshots and secrets. Defaults to the key of the bucket's default encryption, which
-    /// must be a customer managed one. Only supported on AWS.
-    #[attr(optional, validate = arn::validate_kms_key)]
-    pub(crate) kms_key_arn: Value<String>,
+    /// Settings for a bucket in S3.
+    #[block]
+    pub(crate) aws: Value<AwsSnapshots>,
 }
 
 /// Snapshot of etcd to create the cluster from.
@@ -38,10 +37,9 @@ pub(crate) struct RestoreFrom {
     /// Name of the bucket. It can be in another region. On Docker, the absolute path of a directory.
     #[attr(required)]
     pub(crate) bucket: Value<String>,
-    /// ID of the AWS account that must own the bucket. Defaults to the account of the provider's credentials. Only supported
-    /// on AWS.
-    #[attr(optional, validate = arn::validate_account_id)]
-    pub(crate) expected_bucket_owner: Value<String>,
+    /// Cloud and region of the bucket, such as `aws/us-east-1`, to use S3 from another cloud. Defaults to the cluster's cloud.
+    #[attr(optional, validate = crate::ids::check_bucket_location)]
+    pub(crate) cloud_region: Value<String>,
     /// Path of the snapshot in the bucket (its S3 object key).
     #[attr(required, validate = snapshot_key)]
     pub(crate) key: Value<String>,
@@ -49,6 +47,9 @@ pub(crate) struct RestoreFrom {
     /// `secrets.yaml` in the folder of the snapshot.
     #[attr(optional)]
     pub(crate) secrets_key: Value<String>,
+    /// Settings for a bucket in S3.
+    #[block]
+    pub(crate) aws: Value<AwsRestore>,
 }
 
 fn prefix(prefix: &str) -> Validation {

@@ -75,13 +75,6 @@ pub(super) fn disk_size(gib: &i64) -> Validation {
     if (11..=16_384).contains(gib) { Ok(()) } else { Err(format!("Use 11 to 16384 GiB, not {gib}.")) }
 }
 
-pub(super) fn disk_type(name: &str) -> Validation {
-    if clouds::DISK_TYPES.contains(&name) {
-        return Ok(());
-    }
-    Err(format!("`{name}` is not a supported disk type. Use `{}`.", clouds::DISK_TYPES.join("` or `")))
-}
-
 pub(super) fn extensions(names: &Set<String>) -> Validation {
     let is_part = |part: &str| !part.is_empty() && part.bytes().all(|c| c.is_ascii_alphanumeric() || b"-._".contains(&c));
     for name in names.iter().filter_map(Value::known) {
@@ -97,14 +90,6 @@ pub(super) fn schematic_id(id: &str) -> Validation {
         return Ok(());
     }
     Err(format!("`{id}` is not the ID of a schematic. Use the 64 hexadecimal digits that the Image Factory shows."))
-}
-
-/// Checks the name of an instance profile by the rules of IAM.
-pub(super) fn instance_profile(name: &str) -> Validation {
-    if (1..=128).contains(&name.len()) && name.chars().all(|c| c.is_ascii_alphanumeric() || "+=,.@_-".contains(c)) {
-        return Ok(());
-    }
-    Err(format!("`{name}` is not the name of an instance profile. Use its name, not its ARN or its path."))
 }
 
 /// Checks the URL of an OIDC provider by the rules of IAM: `https`, at most 255 characters, no port and no query.
@@ -216,12 +201,6 @@ mod tests {
         {
             assert!(issuer_url(wrong).is_err(), "{wrong}");
         }
-    }
-
-    #[test]
-    fn refuses_disks_that_no_node_boots_from() {
-        assert_eq!((disk_type("gp3"), disk_type("gp2")), (Ok(()), Ok(())));
-        assert_eq!(disk_type("st1").unwrap_err(), "`st1` is not a supported disk type. Use `gp3` or `gp2`.");
     }
 
     #[test]

@@ -28,7 +28,7 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let region_context = RegionContext::open(cx.provider(), parse_region_id(&plan.region_id)?).await?;
     check_network_overlap(&region_context, &plan)?;
 
-    let restore = Restore::open(region_context.cloud.as_ref(), &plan).await?;
+    let restore = Restore::open(cx.provider(), &plan).await?;
     let mut plan = ClusterModel { config_contract: restore::config_contract(restore.as_ref(), &plan), ..plan };
     let planned = Spec::require(&plan)?;
     let (name, cloud) = (planned.id.name.clone(), region_context.cloud.as_ref());
@@ -87,9 +87,10 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let mut spec = Spec::require(&recorder.current().0)?;
     spec.ingress &= region_context.region.ingress.is_some();
     if restore.is_none() {
-        store_secrets(cloud, &spec, &bundle).await?;
+        store_secrets(cx.provider(), &spec, &bundle).await?;
     }
     let run = Run {
+        provider: cx.provider(),
         spec: &spec,
         mode: Mode::Create { restore: restore.as_ref(), is_resumed: anchor.is_some() },
         region_context: &region_context,
@@ -102,7 +103,7 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let (keyring, facts) = Box::pin(converge(&run, keyring)).await?;
     // Only now, because the folder is that of the original cluster.
     if restore.is_some() {
-        store_secrets(cloud, &spec, &bundle).await?;
+        store_secrets(cx.provider(), &spec, &bundle).await?;
     }
 
     let anchor = ownership::owned_cluster(cloud, &ownership_id.0, Some(&cluster.anchor_id)).await.map_err(failed)?;

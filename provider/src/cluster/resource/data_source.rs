@@ -81,10 +81,9 @@ pub(crate) struct ClusterData {
     /// CIDR blocks allowed to reach the Talos API.
     #[attr(computed)]
     talos_api_allowed_cidrs: Value<Vec<Value<String>>>,
-    /// ID of the nodes' security group. On DigitalOcean, the ID in the names and tags of the cluster's objects. On Docker, the
-    /// name of the volume that identifies the cluster.
+    /// ID of the cloud object that identifies the cluster and has its ownership ID. On AWS, it is the nodes' security group.
     #[attr(computed)]
-    security_group_id: Value<String>,
+    anchor_id: Value<String>,
     /// Cluster ID for the cloud controller manager and add-ons, as in the tag `kubernetes.io/cluster/ID`. Null without
     /// `cloud_integration`.
     #[attr(computed)]
@@ -92,9 +91,10 @@ pub(crate) struct ClusterData {
     /// URL of the issuer of service-account tokens. Null if pods cannot assume IAM roles.
     #[attr(computed)]
     oidc_issuer_url: Value<String>,
-    /// ARN of the cluster's IAM OIDC provider, for the trust policies of roles.
+    /// ID of the identity provider through which the cloud trusts the cluster's pods: the ARN of an IAM OIDC provider on AWS, or
+    /// the name of a workload identity pool provider on Google Cloud. Null on other clouds, and without `cloud_integration`.
     #[attr(computed)]
-    oidc_provider_arn: Value<String>,
+    oidc_provider_id: Value<String>,
     /// Nodes by name, such as `control-plane-0` or `general-0`.
     #[attr(computed)]
     nodes: Value<BTreeMap<String, Value<NodeData>>>,
@@ -125,7 +125,7 @@ impl DataSource for ClusterDataSource {
     type Model = ClusterData;
 
     async fn read(&self, cx: &ReadContext<ProviderData>, config: ClusterData) -> Result<ClusterData, Diagnostics> {
-        let id = MemberId::from_import(config.id.as_str().unwrap_or_default());
+        let id = MemberId::parse(config.id.as_str().unwrap_or_default());
         let id = id.map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
         let mut cluster = ExistingCluster::read(&cx.provider_data, id, "`id`").await?;
         let secrets = Box::pin(cluster.secrets()).await;
@@ -182,10 +182,10 @@ fn describe(id: Value<String>, cluster: &ExistingCluster, health: Health, ca: Op
         cluster_ca_certificate: ca.into(),
         kubernetes_api_allowed_cidrs: list_value(&state.kubernetes_api_allowed_cidrs),
         talos_api_allowed_cidrs: list_value(&state.talos_api_allowed_cidrs),
-        security_group_id: non_empty(&state.anchor_id),
+        anchor_id: non_empty(&state.anchor_id),
         cloud_cluster_id: state.integration.as_ref().map(|integration| integration.cluster_id.clone()).into(),
         oidc_issuer_url: state.token_issuer.as_ref().map(|issuer| issuer.url.clone()).into(),
-        oidc_provider_arn: state.token_issuer.as_ref().map(|issuer| issuer.provider_id.clone()).into(),
+        oidc_provider_id: state.token_issuer.as_ref().and_then(|issuer| issuer.provider_id.clone()).into(),
         nodes: nodes.collect::<BTreeMap<_, _>>().into(),
         tags_all: tags::refresh(&Value::Null, &state.user_tags()),
         conditions: health.conditions.into(),

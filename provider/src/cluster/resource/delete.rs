@@ -29,8 +29,7 @@ pub(super) async fn delete(cx: &dyn Apply, planned: &ReplacementKey, prior: &Clu
     let cloud = connection.cloud.as_ref();
     let summary = format!("Cannot delete cluster `{id}`");
     let failed = |error: clouds::Error| diagnostics::delete_error(&summary, &error);
-    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, prior.security_group_id.as_str()).await.map_err(failed)?
-    else {
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, prior.anchor_id.as_str()).await.map_err(failed)? else {
         tracing::info!(cluster = id, "the cluster is already deleted, or another state has adopted it");
         return Ok(());
     };

@@ -43,7 +43,7 @@ fn differences(spec: &Spec, pool: &DesiredGroup, revision: Option<&str>, group: 
     let has_outdated = group.machines.iter().any(|machine| is_outdated(machine, &group.revision, &group.machine_types));
     // The cloud does not report its default role.
     let is_default = |role: &str| cloud.descriptor().default_group_role.is_some_and(|end| role.ends_with(end));
-    let role = spec.autoscaling_role.as_deref().filter(|role| !is_default(role));
+    let role = spec.group_role.as_deref().filter(|role| !is_default(role));
     [
         (!pool.node.zones.is_empty() && !pool.node.zones.contains(&group.zone), "is outside the zones of its pool"),
         (group.size != part.size, "has different size limits"),

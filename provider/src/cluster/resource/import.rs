@@ -40,7 +40,7 @@ use crate::provider_data::ProviderData;
 use crate::{diagnostics, ownership};
 
 pub(super) async fn import(cx: &ReadContext<ProviderData>, id: &str) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
-    let id = MemberId::from_import(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
+    let id = MemberId::parse(id).map_err(|error| Diagnostic::error("Invalid ID").detail(error.to_string()))?;
     cx.provider_data.check_environment(&id.to_string(), &id.region.environment, "The import ID")?;
     let region_context = RegionContext::open(&cx.provider_data, id.region.clone()).await?;
     let cloud = region_context.cloud.as_ref();

@@ -4,6 +4,7 @@ use clouds::{ClusterSpec, IntegrationSpec, RegionState, Topology};
 use ipnet::Ipv4Net;
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
 
+use crate::cloud_blocks::Setting;
 use crate::cluster::access::credentials;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::region_context::RegionContext;
@@ -32,9 +33,9 @@ pub(super) fn cluster_spec(region_context: &RegionContext, name: &str, plan: &Cl
         kubernetes_api_allowed_cidrs: cidrs("kubernetes_api_allowed_cidrs", &plan.kubernetes_api_allowed_cidrs)?,
         talos_api_allowed_cidrs: cidrs("talos_api_allowed_cidrs", &plan.talos_api_allowed_cidrs)?,
         integration: plan.has_integration().then(|| IntegrationSpec {
-            control_plane_profile: plan.control_plane_instance_profile.known().cloned(),
-            worker_profile: plan.worker_instance_profile.known().cloned(),
-            permissions_boundary: plan.permissions_boundary.known().cloned(),
+            control_plane_identity: plan.setting(Setting::ControlPlaneIdentity).into_known(),
+            worker_identity: plan.setting(Setting::WorkerIdentity).into_known(),
+            permissions_boundary: plan.setting(Setting::PermissionsBoundary).into_known(),
         }),
         tags: string_map(&plan.tags_all).unwrap_or_default(),
     })

@@ -102,7 +102,7 @@ pub(super) async fn create(
         }
         let is_private = plan_public_endpoint(cx, &region_id, config, plan, &mut errors).await?;
         if let Some(planned) = &planned {
-            check_firewall(cx, &region_id.cloud_region, None, plan, planned, is_private, &mut errors).await;
+            check_firewall(cx, &region_id, None, plan, planned, is_private, &mut errors).await;
             check_ingress_targets(cx, cloud, None, plan, &with_groups(None, plan, planned));
         }
         check_groups(cx, None, plan, is_private, &mut errors).await?;
@@ -125,8 +125,8 @@ pub(super) async fn create(
                 warn_about_quota(cx, connection.cloud.as_ref(), None, plan, planned).await;
                 warn_about_addresses(cx, connection.cloud.as_ref(), &region_id, None, plan, planned).await;
             }
-            etcd_snapshots::check_store(connection.cloud.as_ref(), None, plan, &mut errors).await?;
-            etcd_snapshots::plan_restore(cx, connection.cloud.as_ref(), plan, &mut errors).await;
+            etcd_snapshots::check_store(&cx.provider_data, None, plan, &mut errors).await?;
+            etcd_snapshots::plan_restore(cx, plan, &mut errors).await;
         }
     }
     plan.nodes = match &planned {
@@ -194,7 +194,7 @@ pub(super) async fn update(
         errors.into_result()?;
         return Box::pin(plan_steps(cx, private, prior, plan)).await;
     };
-    check_firewall(cx, &region_id.cloud_region, Some(prior), plan, &planned, has_private_nodes(prior), &mut errors).await;
+    check_firewall(cx, &region_id, Some(prior), plan, &planned, has_private_nodes(prior), &mut errors).await;
     check_ingress_targets(cx, cloud, Some(prior), plan, &with_groups(None, plan, &planned));
     check_groups(cx, Some(prior), plan, has_private_nodes(prior), &mut errors).await?;
     if let Some(connection) = cx.provider_data.connection_if_known(&region_id.cloud_region).await? {
@@ -206,7 +206,7 @@ pub(super) async fn update(
             errors.extend(cloud_id::check_cloud_id(cx, connection.cloud.as_ref(), &region_id, plan).await.err());
         }
         check_cloud(connection.cloud.as_ref(), prior, plan, &mut errors).await;
-        etcd_snapshots::check_store(connection.cloud.as_ref(), Some(prior), plan, &mut errors).await?;
+        etcd_snapshots::check_store(&cx.provider_data, Some(prior), plan, &mut errors).await?;
     }
     Box::pin(check_volumes(cx, prior, plan, &planned, secrets, &mut errors)).await?;
     if let Some(secrets) = secrets {

@@ -37,8 +37,7 @@ pub(super) async fn read(
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::read_error(&summary, &error));
 
     let ownership_id = state.ownership_id.as_str().unwrap_or_default();
-    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.security_group_id.as_str()).await.map_err(failed)?
-    else {
+    let Some(anchor) = &ownership::owned_cluster(cloud, ownership_id, state.anchor_id.as_str()).await.map_err(failed)? else {
         tracing::info!(cluster = id, "the cluster no longer exists, or another state has adopted it");
         return Ok(None);
     };
@@ -56,7 +55,7 @@ pub(super) async fn read(
 
     state.status = ownership::status(anchor).into();
     state.deletion_protection = deletion_protection::refresh(anchor, &state.deletion_protection);
-    state.security_group_id = cluster.anchor_id.as_str().into();
+    state.anchor_id = cluster.anchor_id.as_str().into();
     state.tags_all = crate::tags::refresh(&state.tags_all, &cluster.tags);
     set_endpoints(&mut state, &cluster);
     if let Some(public) = cluster.public_api {
@@ -68,7 +67,7 @@ pub(super) async fn read(
         token_issuer::read_attributes(&mut state, &cluster, bundle)?;
     }
     if state.has_integration() && (cluster.token_issuer.is_none() || cluster.integration.is_none()) {
-        cluster.drift.push("the security group of the nodes has lost its tags for `cloud_integration`".to_owned());
+        cluster.drift.push(format!("`{}` has lost its tags for `cloud_integration`", anchor.id));
     }
     if state.has_integration() && state.cloud_cluster_id.is_null() {
         let controller = region_id.cloud_region.descriptor().cloud_controller.as_ref();

@@ -27,11 +27,17 @@ type List = Value<Vec<Value<String>>>;
 /// Sets the plan to the configured values, including null. Terraform proposes the prior or an unknown value for computed
 /// attributes.
 pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
+    let default_disk: Value<String> = match config.cloud() {
+        Some(cloud) => cloud.descriptor().disk_types.first().map_or(Value::Null, |name| (*name).into()),
+        None => Value::unknown(),
+    };
+    let disk_type = |configured: &Value<String>| if configured.is_null() { default_disk.clone() } else { configured.clone() };
     plan.kubernetes_api_allowed_cidrs = config.kubernetes_api_allowed_cidrs.clone();
     plan.talos_api_allowed_cidrs = config.talos_api_allowed_cidrs.clone();
     plan.cert_sans = config.cert_sans.clone();
     plan.config_patches = config.config_patches.clone();
     if let (Some(plan), Some(config)) = (plan.control_plane.known_mut(), config.control_plane.known()) {
+        plan.disk_type = disk_type(&config.disk_type);
         plan.zones = config.zones.clone();
         plan.config_patches = config.config_patches.clone();
     }
@@ -45,6 +51,7 @@ pub(super) fn use_config(config: &ClusterModel, plan: &mut ClusterModel) {
         if let (Some(plan), Some(config)) = (plan.spot.known_mut(), config.spot.known()) {
             plan.instance_types = config.instance_types.clone();
         }
+        plan.disk_type = disk_type(&config.disk_type);
         plan.zones = config.zones.clone();
         plan.labels = config.labels.clone();
         plan.annotations = config.annotations.clone();

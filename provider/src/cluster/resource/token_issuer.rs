@@ -62,7 +62,7 @@ fn set_attributes(model: &mut ClusterModel, issuer: &TokenIssuer, keys: &str) {
     let documents: BTreeMap<String, Value<String>> = documents.map(|(path, content)| (path, content.into())).collect();
     model.oidc_documents = documents.into();
     model.oidc_issuer_url = issuer.url.as_str().into();
-    model.oidc_provider_arn = issuer.provider_id.as_str().into();
+    model.oidc_provider_id = issuer.provider_id.clone().into();
 }
 
 /// Copies `cloud_integration` and the attributes that follow from it.
@@ -70,7 +70,7 @@ pub(super) fn copy_attributes(from: &ClusterModel, to: &mut ClusterModel) {
     to.cloud_integration = from.cloud_integration.clone();
     to.cloud_cluster_id = from.cloud_cluster_id.clone();
     to.oidc_issuer_url = from.oidc_issuer_url.clone();
-    to.oidc_provider_arn = from.oidc_provider_arn.clone();
+    to.oidc_provider_id = from.oidc_provider_id.clone();
     to.oidc_documents = from.oidc_documents.clone();
     to.previous_issuer_url = from.previous_issuer_url.clone();
 }

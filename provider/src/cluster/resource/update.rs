@@ -8,9 +8,11 @@ use tf_provider::{Diagnostic, Diagnostics};
 
 use super::infrastructure::{cluster_spec, final_state, modified_by_another_run};
 use super::{copies, token_issuer};
+use crate::cloud_blocks::Setting;
 use crate::cluster::access::keyring::Keyring;
 use crate::cluster::access::region_context::RegionContext;
-use crate::cluster::execute::converge::converge;
+use crate::cluster::execute::controller_token::replace_token;
+use crate::cluster::execute::converge::{connect, converge};
 use crate::cluster::execute::handover::may_leave_ingress;
 use crate::cluster::execute::run::{Mode, Run};
 use crate::cluster::model::ClusterModel;
@@ -36,12 +38,12 @@ pub(super) async fn update(
     let summary = format!("Cannot update cluster `{name}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
     let ownership_id = OwnershipId(prior.ownership_id.known().cloned().ok_or_else(|| modified_by_another_run(name))?);
-    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.security_group_id.as_str()).await.map_err(failed)?;
+    let anchor = ownership::owned_cluster(cloud, &ownership_id.0, prior.anchor_id.as_str()).await.map_err(failed)?;
     let anchor = anchor.ok_or_else(|| modified_by_another_run(name))?;
     deletion_protection::apply(cloud, &anchor, &plan.deletion_protection).await.map_err(failed)?;
     // Other programs can take snapshots before the next apply does.
     if let Some(secrets) = private.bundle().filter(|_| plan.etcd_snapshots != prior.etcd_snapshots) {
-        store_secrets(cloud, &planned, secrets).await?;
+        store_secrets(cx.provider(), &planned, secrets).await?;
     }
     // These settings do not concern the nodes. Users can change them even if etcd has lost its quorum.
     let with_planned_settings = ClusterModel {
@@ -72,10 +74,9 @@ pub(super) async fn update(
         model.tags_all = plan.tags_all.clone();
         model.drain_timeout = plan.drain_timeout.clone();
         model.delete_volumes = plan.delete_volumes.clone();
-        model.control_plane_instance_profile = plan.control_plane_instance_profile.clone();
-        model.worker_instance_profile = plan.worker_instance_profile.clone();
-        model.permissions_boundary = plan.permissions_boundary.clone();
-        model.disk_kms_key_arn = plan.disk_kms_key_arn.clone();
+        for setting in [Setting::ControlPlaneIdentity, Setting::WorkerIdentity, Setting::PermissionsBoundary, Setting::DiskKey] {
+            model.set_setting(setting, plan.setting(setting));
+        }
     });
 
     token_issuer::apply(&region_context, &cluster, &mut plan, &keyring.bundle).await?;
@@ -95,6 +96,7 @@ pub(super) async fn update(
         spec.ingress = !may_leave_ingress(cx, &region_context, &spec, &anchor.id, is_announced).await?;
     }
     let run = Run {
+        provider: cx.provider(),
         spec: &spec,
         mode: Mode::Update {
             prior: prior_spec.as_ref(),
@@ -109,6 +111,9 @@ pub(super) async fn update(
         deadline: cx.deadline(),
     };
     let (keyring, facts) = Box::pin(converge(&run, keyring.for_generation(spec.ca_generation)?)).await?;
+    if prior.has_integration() && prior.setting(Setting::ControllerToken) != plan.setting(Setting::ControllerToken) {
+        Box::pin(replace_token(&run, &connect(&run, &keyring)?)).await?;
+    }
 
     // Somebody may have removed the tag. Without it, another state could adopt the cluster.
     if !anchor.finished {

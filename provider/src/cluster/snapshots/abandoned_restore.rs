@@ -1,7 +1,8 @@
 //! Keeps the secrets of a snapshot out of a cluster that does not have its data.
 //!
-//! An interrupted creation resumes with the secrets of its nodes. If `restore_from` was removed in between, an empty cluster would
-//! get the identity of the original, and replace its snapshots with empty ones. So the anchor records that a restore has begun.
+//! An interrupted creation resumes with the secrets of its nodes. If `restore_from` was removed in between, an empty cluster
+//! would get the identity of the original, and replace its snapshots with empty ones. So the anchor records that a restore has
+//! begun.
 
 use clouds::{AnchorResource, AnchorTag, Cloud, Machine, OwnershipId};
 use tf_provider::{Diagnostic, path};

@@ -3,7 +3,7 @@
 //! The cluster gets the secrets of the old one. etcd is bootstrapped from the snapshot, unless a control-plane node already has
 //! etcd data: then an interrupted apply has done it.
 
-use clouds::{Bucket, Cloud, Machine};
+use clouds::{Bucket, Machine};
 use talos::secrets::{ClusterDetails, SecretsBundle};
 use talos::snapshot::SnapshotFormat;
 use talos::version::{KubernetesVersion, TalosVersion};
@@ -12,8 +12,11 @@ use zeroize::Zeroizing;
 
 use super::name::SnapshotVersions;
 use super::store::SECRETS;
+use crate::cloud_blocks::{Setting, Settings};
 use crate::cluster::access::machines::BOOTSTRAP_TAG;
 use crate::cluster::model::{ClusterModel, RestoreFrom};
+use crate::cluster::spec::snapshots::location;
+use crate::provider_data::ProviderData;
 use crate::{cidr, diagnostics};
 
 /// Maximum size of the secrets.
@@ -31,19 +34,19 @@ pub(crate) struct Restore {
 impl Restore {
     /// Finds the snapshot and reads the secrets. Returns `None` if the plan has no `restore_from` block, or if it has unknown
     /// values.
-    pub(crate) async fn open(cloud: &dyn Cloud, plan: &ClusterModel) -> Result<Option<Self>, Diagnostic> {
+    pub(crate) async fn open(provider: &ProviderData, plan: &ClusterModel) -> Result<Option<Self>, Diagnostic> {
         let Some(settings) = plan.restore_from.known() else { return Ok(None) };
         let (Some(name), Some(key)) = (settings.bucket.as_str(), settings.key.as_str()) else { return Ok(None) };
         let Some(secrets_key) = secrets_key(settings, key) else { return Ok(None) };
-        if settings.expected_bucket_owner.is_unknown() {
-            return Ok(None);
-        }
+        let owner = settings.aws.setting(Setting::BucketOwner);
+        let Some(location) = location(plan, &settings.cloud_region).filter(|_| !owner.is_unknown()) else { return Ok(None) };
+        let Some(connection) = provider.connection_if_known(&location).await? else { return Ok(None) };
+        let cloud = connection.cloud;
         let summary = format!("Cannot read the etcd snapshot in bucket `{name}`");
         let failed = |attribute: &'static str, error: &clouds::Error| {
             diagnostics::read_error(&summary, error).at(path!("restore_from").attribute(attribute))
         };
-        let bucket =
-            cloud.bucket(name, settings.expected_bucket_owner.as_str()).await.map_err(|error| failed("bucket", &error))?;
+        let bucket = cloud.bucket(name, owner.as_str()).await.map_err(|error| failed("bucket", &error))?;
         let objects = bucket.list(key).await.map_err(|error| failed("key", &error))?;
         let Some(snapshot) = objects.iter().find(|object| object.key == key) else {
             let list = (cloud.cloud_region().descriptor().list_command)(name, "");

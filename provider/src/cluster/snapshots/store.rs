@@ -4,7 +4,6 @@
 //! which are in the same folder: a snapshot can only be restored with them. A cluster that is restored has the same secrets, so
 //! it continues the folder. A new cluster with the same name has others, so it never deletes the snapshots of the previous one.
 
-use clouds::aws::arn;
 use clouds::{Bucket, Cloud, Upload};
 use talos::client::EtcdSnapshot;
 use talos::lifecycle;
@@ -18,13 +17,14 @@ use crate::cluster::spec::cluster::Spec;
 use crate::cluster::spec::snapshots::SnapshotSettings;
 use crate::diagnostics;
 use crate::ids::MemberId;
+use crate::provider_data::ProviderData;
 
 /// Name of the object with the secrets, in the folder of the snapshots.
 pub(crate) const SECRETS: &str = "secrets.yaml";
 
 /// Takes a snapshot of the cluster, which runs these versions.
 pub(crate) async fn take_snapshot(
-    cloud: &dyn Cloud,
+    provider: &ProviderData,
     spec: &Spec,
     secrets: &SecretsBundle,
     versions: &SnapshotVersions,
@@ -33,13 +33,14 @@ pub(crate) async fn take_snapshot(
     let Some(settings) = &spec.snapshots else { return Ok(()) };
     let name = &settings.bucket;
     let failed = |error: clouds::Error| diagnostics::read_error("Cannot store the snapshot", &error);
+    let cloud = provider.connection(&settings.location).await?.cloud;
     let bucket = &*cloud.bucket(name, settings.bucket_owner.as_deref()).await.map_err(failed)?;
     let encryption_key = encryption_key(bucket, settings)?;
     let folder = folder(settings, &spec.id, secrets);
     // Uploads of applies that were killed.
     bucket.abort_uploads(&folder).await.map_err(failed)?;
     // First, so that no snapshot is ever without them. Somebody can have deleted them.
-    store_secrets(cloud, spec, secrets).await?;
+    store_secrets(provider, spec, secrets).await?;
 
     let snapshot = snapshot.await.map_err(|error| etcd_failed(&error))?;
     let key = format!("{folder}{}", versions.name(OffsetDateTime::now_utc()));
@@ -64,18 +65,25 @@ pub(crate) async fn take_snapshot(
 }
 
 /// Deletes the oldest snapshots, of which there are more than `keep`.
-pub(crate) async fn delete_old_snapshots(cloud: &dyn Cloud, spec: &Spec, secrets: &SecretsBundle) -> Result<(), clouds::Error> {
+pub(crate) async fn delete_old_snapshots(
+    provider: &ProviderData,
+    spec: &Spec,
+    secrets: &SecretsBundle,
+) -> Result<(), Diagnostic> {
+    let failed = |error: clouds::Error| diagnostics::read_error("Cannot delete old etcd snapshots", &error);
     let Some(settings) = &spec.snapshots else { return Ok(()) };
-    let bucket = cloud.bucket(&settings.bucket, settings.bucket_owner.as_deref()).await?;
-    let stored = bucket.list(&folder(settings, &spec.id, secrets)).await?;
-    bucket.delete(&surplus(stored.into_iter().map(|object| object.key).collect(), settings.keep)).await
+    let cloud = provider.connection(&settings.location).await?.cloud;
+    let bucket = cloud.bucket(&settings.bucket, settings.bucket_owner.as_deref()).await.map_err(failed)?;
+    let stored = bucket.list(&folder(settings, &spec.id, secrets)).await.map_err(failed)?;
+    bucket.delete(&surplus(stored.into_iter().map(|object| object.key).collect(), settings.keep)).await.map_err(failed)
 }
 
 /// Stores the secrets of a cluster for its snapshots, if it takes any.
-pub(crate) async fn store_secrets(cloud: &dyn Cloud, spec: &Spec, secrets: &SecretsBundle) -> Result<(), Diagnostic> {
+pub(crate) async fn store_secrets(provider: &ProviderData, spec: &Spec, secrets: &SecretsBundle) -> Result<(), Diagnostic> {
     let Some(settings) = &spec.snapshots else { return Ok(()) };
     let summary = format!("Cannot store the secrets of cluster `{}` in bucket `{}`", spec.id, settings.bucket);
     let failed = |error: clouds::Error| diagnostics::apply_error(&summary, &error).at(path!("etcd_snapshots", "bucket"));
+    let cloud = provider.connection(&settings.location).await?.cloud;
     let bucket = cloud.bucket(&settings.bucket, settings.bucket_owner.as_deref()).await.map_err(failed)?;
     let key = format!("{}{SECRETS}", folder(settings, &spec.id, secrets));
     let cluster = &spec.input.cluster;
@@ -112,12 +120,12 @@ fn encryption_key<'a>(bucket: &'a dyn Bucket, settings: &'a SnapshotSettings) ->
     if !bucket.needs_encryption_key() {
         return Ok(None);
     }
-    let key = settings.kms_key_arn.as_deref().or(bucket.encryption_key());
+    let key = settings.encryption_key.as_deref().or(bucket.encryption_key());
     key.map(Some).ok_or_else(|| {
         Diagnostic::error(format!("Bucket `{}` has no customer managed KMS key", settings.bucket))
             .detail(
                 "The provider also stores the secrets of the cluster in this bucket. Without a customer managed KMS key, \
-                 everyone who can read its objects could become an administrator of the cluster. Set `kms_key_arn`, or set such \
+                 everyone who can read its objects could become an administrator of the cluster. Set `aws.kms_key_arn`, or set such \
                  a key as the default encryption of the bucket.",
             )
             .at(path!("etcd_snapshots", "bucket"))
@@ -132,7 +140,7 @@ fn folder(settings: &SnapshotSettings, cluster_id: &MemberId, secrets: &SecretsB
 /// Returns the shell command that lists a cluster's snapshots.
 pub(crate) fn list_command(spec: &Spec) -> Option<String> {
     let settings = spec.snapshots.as_ref()?;
-    Some((spec.cloud().descriptor().list_command)(&settings.bucket, &format!("{}{}/", settings.prefix, spec.id)))
+    Some((settings.location.descriptor().list_command)(&settings.bucket, &format!("{}{}/", settings.prefix, spec.id)))
 }
 
 /// Returns the oldest snapshots, of which there are more than `keep`.
@@ -157,15 +165,14 @@ pub(crate) async fn check_bucket(cloud: &dyn Cloud, settings: &SnapshotSettings)
     }
 }
 
-/// S3 encrypts only with keys in the region of the bucket.
+/// Refuses a key in another region than the bucket.
 fn check_key_region(bucket: &dyn Bucket, settings: &SnapshotSettings, key: &str) -> Result<(), Diagnostic> {
     let region = bucket.region();
-    // Without an ARN, it is the ID of a key in the region of the bucket.
-    let Some(other) = arn::region(key).filter(|other| *other != region) else { return Ok(()) };
+    let Some(other) = (settings.location.descriptor().key_region)(key).filter(|other| *other != region) else { return Ok(()) };
     let name = &settings.bucket;
     Err(Diagnostic::error(format!("The KMS key is in `{other}`, but bucket `{name}` is in `{region}`"))
-        .detail(format!("S3 needs a key in the region of the bucket. Set `kms_key_arn` to one in `{region}`."))
-        .at(path!("etcd_snapshots", "kms_key_arn")))
+        .detail(format!("A bucket needs a key in its own region. Set `aws.kms_key_arn` to one in `{region}`."))
+        .at(path!("etcd_snapshots")))
 }
 
 #[cfg(test)]

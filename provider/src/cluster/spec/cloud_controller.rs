@@ -1,6 +1,6 @@
 //! The cloud controller manager of clusters with `cloud_integration`, and what machine configs need for it.
 
-use clouds::{CloudController, MachineRole, ProviderType};
+use clouds::{CloudController, ControllerInput, CredentialProvider, MachineRole, ProviderType};
 use serde_json::{Value as Json, json};
 use talos::config::MachineConfig;
 use talos::version::{KubernetesVersion, TalosVersion};
@@ -26,8 +26,8 @@ pub(crate) fn of_cloud(model: &ClusterModel) -> Option<&'static CloudController>
 }
 
 /// Returns the patch that lets the kubelet log in to the cloud's image registry.
-pub(crate) fn credential_provider_patch(cloud: &CloudController, contract: &TalosVersion) -> String {
-    let configuration: Json = serde_json::from_str(cloud.credential_provider).unwrap_or_default();
+pub(crate) fn credential_provider_patch(provider: &CredentialProvider, contract: &TalosVersion) -> String {
+    let configuration: Json = serde_json::from_str(provider.config).unwrap_or_default();
     let patch = if contract.minor() >= SEPARATE_DOCUMENTS_SINCE {
         json!({ "apiVersion": "v1alpha1", "kind": "KubeCredentialProviderConfig", "configuration": configuration })
     } else {
@@ -40,9 +40,14 @@ impl Controller {
     /// Returns `None` if a value is unknown.
     pub(crate) fn new(model: &ClusterModel, kubernetes: &KubernetesVersion) -> Option<Self> {
         let cloud = of_cloud(model)?;
-        let manifest = (cloud.manifest)(model.cloud_cluster_id.as_str()?, kubernetes.minor())?;
-        let pulls_from_registry = model.ecr_credentials.known() == Some(&true);
-        (!model.ecr_credentials.is_unknown()).then_some(Self { cloud, manifest, pulls_from_registry })
+        let manifest = (cloud.manifest)(ControllerInput {
+            cluster_id: model.cloud_cluster_id.as_str()?,
+            kubernetes_minor: kubernetes.minor(),
+            account_id: model.account_id.as_str().unwrap_or_default(),
+            provider_region: model.provider_region.as_str()?,
+        })?;
+        let pulls_from_registry = model.registry_credentials.known() == Some(&true);
+        (!model.registry_credentials.is_unknown()).then_some(Self { cloud, manifest, pulls_from_registry })
     }
 
     /// Returns the patches for the machine config of a node. They come before those of the user.
@@ -56,7 +61,8 @@ impl Controller {
             };
             patch.to_string()
         });
-        manifest.into_iter().chain(self.pulls_from_registry.then(|| credential_provider_patch(cloud, contract))).collect()
+        let provider = cloud.credential_provider.as_ref().filter(|_| self.pulls_from_registry);
+        manifest.into_iter().chain(provider.map(|provider| credential_provider_patch(provider, contract))).collect()
     }
 
     /// Returns whether the config of a control-plane node installs this version of the controller.

@@ -10,12 +10,14 @@ use talos::config::MachineConfig;
 use talos::secrets::SecretsBundle;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Value};
+use zeroize::Zeroizing;
 
 use super::extensions::{Schematic, extension_names};
 use super::groups::{DesiredGroup, desired_groups};
 use super::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use super::nodes::{DesiredNode, desired_nodes};
 use super::snapshots::SnapshotSettings;
+use crate::cloud_blocks::Setting;
 use crate::cluster::model::{ClusterModel, WorkerPool, parse_region_id};
 use crate::ids::MemberId;
 use crate::values::string_map;
@@ -39,8 +41,9 @@ pub(crate) struct Spec {
     pub(crate) ingress: bool,
     pub(crate) drain_timeout: Duration,
     pub(crate) disk_key: Option<String>,
-    pub(crate) worker_profile: Option<String>,
-    pub(crate) autoscaling_role: Option<String>,
+    pub(crate) worker_identity: Option<String>,
+    pub(crate) group_role: Option<String>,
+    pub(crate) controller_token: Option<Zeroizing<String>>,
     pub(crate) snapshots: Option<SnapshotSettings>,
     pub(crate) tags: BTreeMap<String, String>,
 }
@@ -82,10 +85,11 @@ impl Spec {
             },
             ingress: *model.ingress.known()?,
             drain_timeout: model.drain_timeout(),
-            disk_key: optional(&model.disk_kms_key_arn)?,
-            worker_profile: optional(&model.worker_instance_profile)?,
-            autoscaling_role: model.autoscaling_role_arn.known().cloned(),
-            snapshots: SnapshotSettings::parse(&model.etcd_snapshots),
+            disk_key: optional(&model.setting(Setting::DiskKey))?,
+            worker_identity: optional(&model.setting(Setting::WorkerIdentity))?,
+            group_role: model.setting(Setting::GroupRole).into_known(),
+            controller_token: model.setting(Setting::ControllerToken).into_known().map(Zeroizing::new),
+            snapshots: SnapshotSettings::parse(model),
             tags: string_map(&model.tags_all).unwrap_or_default(),
         })
     }
@@ -159,7 +163,7 @@ impl Spec {
             configs.bundle_fingerprint(),
             configs.talos_version().to_string(),
             self.schematic.custom().unwrap_or_default().to_owned(),
-            self.worker_profile.clone().unwrap_or_default(),
+            self.worker_identity.clone().unwrap_or_default(),
             node.disk_size.to_string(),
             node.disk_type.clone(),
             self.disk_key.clone().unwrap_or_default(),

@@ -156,6 +156,7 @@ impl<'a> ConfigGenerator<'a> {
             is_control_plane: node.is_control_plane(),
             contract_minor: self.contract().minor(),
             node_cidr: &self.input.node_cidr,
+            pod_cidr: &self.input.cluster.pod_cidrs.first().map(ToString::to_string).unwrap_or_default(),
         };
         let of_cloud = self.input.cloud.map(|cloud| (cloud.descriptor().config_patches)(input));
         let of_controller = self.controller().map(|controller| controller.patches(node.role, self.contract()));

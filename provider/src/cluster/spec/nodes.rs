@@ -85,7 +85,7 @@ fn add_control_plane(block: &ControlPlane, cluster_patches: &[String], nodes: &m
         index: 0,
         machine_type: block.machine_type.known()?.clone(),
         disk_size: u32::try_from(*block.disk_size.known()?).ok()?,
-        disk_type: block.disk_type.known()?.clone(),
+        disk_type: disk_type(&block.disk_type)?,
         zones: zones(&block.zones)?,
         labels: BTreeMap::new(),
         annotations: BTreeMap::new(),
@@ -117,7 +117,7 @@ pub(crate) fn pool_node(block_index: usize, pool: &WorkerPool, cluster_patches: 
         index: 0,
         machine_type: pool.machine_type.known()?.clone(),
         disk_size: u32::try_from(*pool.disk_size.known()?).ok()?,
-        disk_type: pool.disk_type.known()?.clone(),
+        disk_type: disk_type(&pool.disk_type)?,
         zones: zones(&pool.zones)?,
         labels: string_map(&pool.labels)?,
         annotations: string_map(&pool.annotations)?,
@@ -125,6 +125,11 @@ pub(crate) fn pool_node(block_index: usize, pool: &WorkerPool, cluster_patches: 
         patches: cluster_patches.iter().cloned().chain(strings(&pool.config_patches)?).collect(),
         in_group: false,
     })
+}
+
+/// Empty on clouds without root disks.
+fn disk_type(value: &Value<String>) -> Option<String> {
+    (!value.is_unknown()).then(|| value.known().cloned().unwrap_or_default())
 }
 
 /// Sorts the zones and removes duplicates, so that their order in the configuration does not matter.
@@ -160,7 +165,7 @@ mod tests {
             count: count.into(),
             machine_type: "large".to_owned().into(),
             disk_size: 50.into(),
-            disk_type: clouds::DEFAULT_DISK_TYPE.to_owned().into(),
+            disk_type: "gp3".to_owned().into(),
             zones: Value::Null,
             max_surge: Value::Null,
             max_unavailable: Value::Null,

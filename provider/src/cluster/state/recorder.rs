@@ -85,7 +85,7 @@ impl<'a> StateRecorder<'a> {
     /// Records the firewall and the load balancer.
     pub(crate) fn set_cluster(&self, cluster: &ClusterState) {
         self.update(|model, _| {
-            model.security_group_id = cluster.anchor_id.clone().into();
+            model.anchor_id = cluster.anchor_id.clone().into();
             set_endpoints(model, cluster);
         });
     }

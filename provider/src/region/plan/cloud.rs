@@ -11,6 +11,7 @@ use crate::ids::RegionId;
 use crate::ownership::{self, AdoptionOutcome, Decision};
 use crate::provider_data::{Connection, ProviderData};
 use crate::region::delete::{list_finished, members};
+use crate::region::external_dns;
 use crate::region::model::RegionModel;
 use crate::region::spec::{existing_network, topology};
 use crate::region::state::{mismatch, region_id};
@@ -42,8 +43,11 @@ pub(super) async fn check_unused(
 }
 
 /// Warns if the DNS zone does not exist. The same apply can still create it.
-pub(super) async fn check_dns_zone(cx: &PlanContext<ProviderData>, connection: &Connection, plan: &RegionModel) {
-    let Some(zone) = plan.dns.known().and_then(|dns| dns.zone.as_str()) else { return };
+pub(super) async fn check_dns_zone(cx: &PlanContext<ProviderData>, id: &RegionId, plan: &RegionModel) -> Result<(), Diagnostic> {
+    let dns = plan.dns.known().filter(|dns| dns.provider_type.is_known());
+    let Some(zone) = dns.and_then(|dns| dns.zone.as_str()) else { return Ok(()) };
+    let location = external_dns::location(plan).unwrap_or_else(|| id.cloud_region.clone());
+    let Some(connection) = cx.provider_data.connection_if_known(&location).await? else { return Ok(()) };
     if let Err(clouds::Error::NotFound { message, .. }) = connection.cloud.check_dns_zone(zone).await {
         cx.warn(
             Diagnostic::warning(format!("The DNS zone `{zone}` does not exist yet"))
@@ -51,6 +55,7 @@ pub(super) async fn check_dns_zone(cx: &PlanContext<ProviderData>, connection: &
                 .at(path!("dns", "zone")),
         );
     }
+    Ok(())
 }
 
 /// Sets the default zones, or checks the configured ones.
@@ -157,10 +162,14 @@ pub(super) async fn check_overlap(
 }
 
 fn overlap(id: &RegionId, cidr_block: Ipv4Net, anchors: &[AnchorResource], networks: &[(String, Ipv4Net)]) -> Option<Diagnostic> {
-    let is_own = |network: &str| anchors.iter().any(|anchor| anchor.id == network && anchor.scope == id.scope());
+    // On some clouds, the anchor is not the network itself. That of a region in an existing network has no CIDR block.
+    let owns = |anchor: &AnchorResource, network: &str| {
+        anchor.id == network || (anchor.cidr.is_some() && anchor.network_id.as_deref() == Some(network))
+    };
+    let is_own = |network: &str| anchors.iter().any(|anchor| owns(anchor, network) && anchor.scope == id.scope());
     let (network, other_block) =
         networks.iter().find(|(network, block)| cidr::overlap(cidr_block, *block) && !is_own(network))?;
-    let owner = anchors.iter().find(|anchor| anchor.id == *network).map_or_else(String::new, |anchor| {
+    let owner = anchors.iter().find(|anchor| owns(anchor, network)).map_or_else(String::new, |anchor| {
         format!(" The network belongs to region `{}` in environment `{}`.", anchor.name, anchor.scope.environment)
     });
     Some(

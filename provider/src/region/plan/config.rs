@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use clouds::{CloudRegion, ProviderType, Topology};
+use clouds::{CloudRegion, Failover, ProviderType, Topology};
 use tf_provider::{Diagnostic, Diagnostics, Value, path};
 
 use crate::capabilities;
 use crate::firewall::{self, ANYWHERE, ExcessRules};
+use crate::ids::serving_cloud;
 use crate::region::model::RegionModel;
 use crate::region::spec::{existing_network, public_ingress, topology};
 use crate::values::strings;
@@ -23,11 +24,18 @@ pub(super) fn cloud(config: &RegionModel) -> Option<ProviderType> {
 pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &mut Diagnostics) {
     let Some(cloud) = cloud(config) else { return };
     let supported = &cloud.descriptor().capabilities;
-    let dns = config.dns.known().filter(|_| supported.dns.is_supported());
+    if supported.dns.is_supported() {
+        check_dns(config, cloud, diagnostics);
+    }
+    if public_ingress(config) == Some(false)
+        && let Some(network) = config.cidr_block.as_str().and_then(|text| text.parse().ok())
+        && let Some(cidrs) = firewall::allowed_cidrs(&config.ingress_allowed_cidrs)
+    {
+        diagnostics.extend(firewall::check_internal(cloud, network, &(path!("ingress_allowed_cidrs"), cidrs)).err());
+    }
     for (support, is_set, attribute) in [
         (supported.dns, !config.dns.is_null(), path!("dns")),
-        (supported.dns_failover, dns.is_some_and(|dns| dns.failover.is_known()), path!("dns", "failover")),
-        (supported.dns_failover, dns.is_some_and(|dns| dns.health_check.is_known()), path!("dns", "health_check")),
+        (supported.zones, config.zones.known().is_some_and(|zones| zones.len() > 1), path!("zones")),
         (supported.existing_networks, !config.network.is_null(), path!("network")),
         (supported.private_topology, !config.topology.is_null(), path!("topology")),
         (supported.private_topology, !config.single_nat_gateway.is_null(), path!("single_nat_gateway")),
@@ -37,6 +45,34 @@ pub(in crate::region) fn check_capabilities(config: &RegionModel, diagnostics: &
         (supported.published_ports, !config.ports.is_null(), path!("ports")),
     ] {
         capabilities::check(cloud, support, [(is_set, attribute)], diagnostics);
+    }
+}
+
+/// Returns the cloud that has the DNS record.
+pub(super) fn dns_cloud(config: &RegionModel) -> Option<ProviderType> {
+    let name = &config.dns.known()?.provider_type;
+    if name.is_null() { cloud(config) } else { name.as_str()?.parse().ok() }
+}
+
+/// Refuses what the DNS service does not support for a region on this cloud.
+fn check_dns(config: &RegionModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
+    let Some((dns, service)) = config.dns.known().zip(dns_cloud(config)) else { return };
+    let failover =
+        [(dns.failover.is_known(), path!("dns", "failover")), (dns.health_check.is_known(), path!("dns", "health_check"))];
+    capabilities::check(service, service.descriptor().capabilities.dns_failover, failover, diagnostics);
+    if service == cloud {
+        return;
+    }
+    if let Err(problem) = serving_cloud(service.as_str()) {
+        diagnostics.push(Diagnostic::error("Invalid `dns.provider_type`").detail(problem).at(path!("dns", "provider_type")));
+    } else if dns.failover.as_str() == Some(Failover::Primary.as_str()) && dns.health_check.is_null() {
+        diagnostics.push(
+            Diagnostic::error("The DNS record would never fail over")
+                .detail(format!(
+                    "`{service}` does not know the health of a load balancer on `{cloud}`. Add a `health_check` block."
+                ))
+                .at(path!("dns", "failover")),
+        );
     }
 }
 
@@ -149,7 +185,7 @@ pub(super) fn excess_rules(prior: Option<&RegionModel>, plan: &RegionModel) -> O
 
 /// Warns about limits of the DNS health check.
 fn health_check_warnings(plan: &RegionModel) -> Vec<Diagnostic> {
-    let Some(limits) = cloud(plan).and_then(|cloud| cloud.descriptor().health_checks.as_ref()) else { return Vec::new() };
+    let Some(limits) = dns_cloud(plan).and_then(|cloud| cloud.descriptor().health_checks.as_ref()) else { return Vec::new() };
     if !plan.dns.known().is_some_and(|dns| dns.health_check.is_known()) {
         return Vec::new();
     }

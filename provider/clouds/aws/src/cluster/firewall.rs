@@ -80,7 +80,7 @@ pub(crate) async fn allow_nat_gateways(aws: &Aws, region: &AnchorResource, addre
 
 /// Allows nodes to reach the API load balancer from these public addresses, and from no others.
 pub(crate) async fn allow_nodes(aws: &Aws, cluster: &ClusterState, addresses: &[Ipv4Addr]) -> Result<()> {
-    let id = cluster.api_security_group_id.as_str();
+    let id = cluster.api_firewall_id.as_str();
     let api = security_group::by_id(aws, id, FRESH).await?;
     let anchor = anchors::find(aws, ResourceKind::Cluster, &cluster.anchor_id, FRESH).await?;
     let (Some(api), Some(anchor)) = (api, anchor) else {
@@ -134,7 +134,7 @@ pub(super) fn is_ingress(rule: &Rule, group: Option<&str>) -> bool {
 
 /// Allows or denies the region's ingress load balancer to reach its node ports.
 pub(crate) async fn allow_ingress(aws: &Aws, cluster: &ClusterState, region: &RegionState, allow: bool) -> Result<()> {
-    let Some(ingress) = region.ingress.as_ref().filter(|ingress| !ingress.security_group_id.is_empty()) else {
+    let Some(ingress) = region.ingress.as_ref().filter(|ingress| !ingress.firewall_id.is_empty()) else {
         return Ok(());
     };
     let Some(nodes) = security_group::by_id(aws, &cluster.anchor_id, FRESH).await? else {
@@ -146,7 +146,7 @@ pub(crate) async fn allow_ingress(aws: &Aws, cluster: &ClusterState, region: &Re
             message: "the cluster was deleted during this run. Plan again".to_owned(),
         });
     };
-    let rules: BTreeSet<Rule> = INGRESS_NODE_PORTS.iter().map(|port| Rule::group(*port, &ingress.security_group_id)).collect();
+    let rules: BTreeSet<Rule> = INGRESS_NODE_PORTS.iter().map(|port| Rule::group(*port, &ingress.firewall_id)).collect();
     if allow {
         security_group::sync(aws, &nodes, &rules, rule_description, security_group::revoke_none).await
     } else {
@@ -161,7 +161,7 @@ pub(crate) async fn serves_ingress(aws: &Aws, id: &str, region: &RegionState, ma
     let Some(ingress) = &region.ingress else { return Ok(false) };
     let nodes = security_group::by_id(aws, id, max_age).await?;
     let allows_ingress =
-        |group| security_group::rules(&group).iter().any(|existing| is_ingress(&existing.rule, Some(&ingress.security_group_id)));
+        |group| security_group::rules(&group).iter().any(|existing| is_ingress(&existing.rule, Some(&ingress.firewall_id)));
     Ok(nodes.is_some_and(allows_ingress))
 }
 

@@ -100,7 +100,7 @@ fn terminated_error(instance: &Instance, object: &str) -> Error {
     } else if ["InvalidKMSKey", "Client.InternalError"].iter().any(|text| code.contains(text)) {
         let message = format!(
             "EC2 terminated the instance: {message}\n\nCheck that the KMS key of the disk is enabled, and that these credentials can \
-             use it. It is `disk_kms_key_arn`, or the account's default key for EBS."
+             use it. It is `aws.disk_kms_key_arn`, or the account's default key for EBS."
         );
         Error::Failed { operation: RUN, object, message }
     } else {

@@ -58,17 +58,17 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
         let name = naming::api_security_group(&spec.scope, &spec.name);
         let api = security_group::ensure(aws, vpc, &name, "API load balancer", &api_tags).await?;
         let id = api.group_id().unwrap_or_default().to_owned();
-        progress.update(|state| state.api_security_group_id.clone_from(&id));
+        progress.update(|state| state.api_firewall_id.clone_from(&id));
         let desired = api_rules(spec, &anchor.id);
         let desired_nodes = node_rules(spec, &anchor.id, &id);
-        let ingress = spec.region.ingress.as_ref().map(|ingress| ingress.security_group_id.as_str());
+        let ingress = spec.region.ingress.as_ref().map(|ingress| ingress.firewall_id.as_str());
         tokio::try_join!(
             sync_api_rules(aws, &anchor, &api, &desired, &spec.kubernetes_api_allowed_cidrs),
             sync_node_rules(aws, &nodes, &desired_nodes, ingress),
         )?;
         Ok::<_, Error>(id)
     };
-    let (api_security_group_id, first, second) = tokio::try_join!(
+    let (api_firewall_id, first, second) = tokio::try_join!(
         security_groups,
         load_balancer::ensure_target_group(aws, &target_group_names[0], PORTS[0], vpc, &tags),
         load_balancer::ensure_target_group(aws, &target_group_names[1], PORTS[1], vpc, &tags),
@@ -82,7 +82,7 @@ pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, cx: &ApplyContext<'_, C
         name: name.clone(),
         vpc,
         public: spec.public_api,
-        security_groups: [api_security_group_id].into_iter().chain(node_groups).collect(),
+        security_groups: [api_firewall_id].into_iter().chain(node_groups).collect(),
         subnets: spec.region.balancer_subnets(spec.public_api),
         tags: &tags,
     };

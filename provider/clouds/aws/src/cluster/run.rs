@@ -85,7 +85,7 @@ impl<'a> Request<'a> {
             spec,
             security_group: &cluster.anchor_id,
             tags,
-            cluster_tag: spec.instance_profile.as_ref().map(|_| tags::kubernetes_cluster(&cluster.scope, &cluster.name)),
+            cluster_tag: spec.identity.as_ref().map(|_| tags::kubernetes_cluster(&cluster.scope, &cluster.name)),
             user_data: user_data::base64(&compressed),
             root_device: images::root_device(aws, &spec.image_id).await?,
         })
@@ -129,7 +129,7 @@ impl<'a> Request<'a> {
             .build();
         let metadata = InstanceMetadataOptionsRequest::builder()
             .http_tokens(HttpTokensState::Required)
-            .http_put_response_hop_limit(spec.metadata_hop_limit.into())
+            .http_put_response_hop_limit(super::user_data::METADATA_HOP_LIMIT)
             .http_endpoint(InstanceMetadataEndpointState::Enabled)
             .instance_metadata_tags(InstanceMetadataTagsState::Disabled)
             .build();
@@ -150,7 +150,7 @@ impl<'a> Request<'a> {
             tags::ec2_specification(ResourceType::Volume, &disk_tags),
             tags::ec2_specification(ResourceType::NetworkInterface, tags),
         ];
-        let profile = spec.instance_profile.as_ref().map(|name| IamInstanceProfileSpecification::builder().name(name).build());
+        let profile = spec.identity.as_ref().map(|name| IamInstanceProfileSpecification::builder().name(name).build());
         // The node is then named after its instance ID. Talos omits the domain, without which the cloud controller manager finds
         // no other name.
         let hostname = profile.as_ref().map(|_| {

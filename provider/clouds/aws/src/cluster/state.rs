@@ -71,7 +71,7 @@ pub(crate) async fn describe(aws: &Aws, anchor: &AnchorResource, max_age: Durati
     }
     Ok(ClusterState {
         anchor_id: anchor.id.clone(),
-        api_security_group_id: api_id.to_owned(),
+        api_firewall_id: api_id.to_owned(),
         api_load_balancer_id: balancer.as_ref().map(load_balancer::arn_of).unwrap_or_default().to_owned(),
         public_api: balancer.as_ref().map(load_balancer::is_public),
         api_address: balancer.as_ref().and_then(|b| b.dns_name()).unwrap_or_default().to_owned(),

@@ -13,6 +13,9 @@ use zeroize::Zeroizing;
 use crate::call::Api;
 use crate::client::Aws;
 
+/// Hop limit of the metadata service, which keeps pods from reading the user data.
+pub(crate) const METADATA_HOP_LIMIT: i32 = 1;
+
 /// EC2's limit before base64 (EC2 user guide, "User data").
 const LIMIT: usize = 16 * 1024;
 /// Maximum size after decompression. No machine config is larger.

@@ -22,7 +22,7 @@ fn name(profile: Option<&IamInstanceProfile>) -> Option<&str> {
 }
 
 fn desired_name<'s>(state: Option<&'s IntegrationState>, machine: &Machine) -> Option<&'s str> {
-    state.map(|state| state.profile(machine.role).name.as_str())
+    state.map(|state| state.identity(machine.role).name.as_str())
 }
 
 /// Returns the machines that have another profile than `state` says. EC2 can change the profile of a stopped instance only if it

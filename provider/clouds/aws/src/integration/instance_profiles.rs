@@ -46,7 +46,7 @@ pub(super) async fn ensure(
     user: &Tags,
 ) -> Result<()> {
     let client = &aws.clients().iam;
-    let name = state.profile(role).name.as_str();
+    let name = state.identity(role).name.as_str();
     let ensure_role = async {
         if let Some(existing) = iam_role::find(aws, name).await? {
             iam_role::update(aws, &existing, permissions_boundary, user).await?;

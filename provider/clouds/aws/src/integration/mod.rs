@@ -18,7 +18,7 @@ pub(crate) mod volumes;
 use std::time::Duration;
 
 use clouds::{
-    AnchorResource, ClusterSpec, Error, InstanceProfile, IntegrationSpec, IntegrationState, MachineRole, ResourceKind, Result,
+    AnchorResource, ClusterSpec, Error, IntegrationSpec, IntegrationState, MachineRole, NodeIdentity, ResourceKind, Result,
     Scope, VolumePolicy,
 };
 use futures_util::future::try_join_all;
@@ -33,17 +33,17 @@ use super::{anchors, iam_role, naming, token_issuer};
 const PROFILE_TAGS: [(MachineRole, &str); 2] =
     [(MachineRole::ControlPlane, tags::CONTROL_PLANE_PROFILE), (MachineRole::Worker, tags::WORKER_PROFILE)];
 
-fn profile(anchor: &AnchorResource, role: MachineRole, name: Option<&String>) -> InstanceProfile {
+fn profile(anchor: &AnchorResource, role: MachineRole, name: Option<&String>) -> NodeIdentity {
     let managed = naming::instance_profile(&anchor.id, role);
-    InstanceProfile { is_managed: name.is_none_or(|name| *name == managed), name: name.cloned().unwrap_or(managed) }
+    NodeIdentity { is_managed: name.is_none_or(|name| *name == managed), name: name.cloned().unwrap_or(managed) }
 }
 
 fn state(anchor: &AnchorResource, control_plane: Option<&String>, worker: Option<&String>) -> IntegrationState {
     IntegrationState {
         cluster_id: naming::cluster_name(&anchor.scope, &anchor.name),
         cluster_tag: tags::kubernetes_cluster(&anchor.scope, &anchor.name),
-        control_plane_profile: profile(anchor, MachineRole::ControlPlane, control_plane),
-        worker_profile: profile(anchor, MachineRole::Worker, worker),
+        control_plane_identity: profile(anchor, MachineRole::ControlPlane, control_plane),
+        worker_identity: profile(anchor, MachineRole::Worker, worker),
         previous_issuer: anchor.tags.get(tags::PREVIOUS_ISSUER).cloned(),
     }
 }
@@ -56,34 +56,34 @@ pub(crate) fn recorded(anchor: &AnchorResource) -> Option<IntegrationState> {
 
 /// Returns the names of the instance profiles that were created for a cluster, or may have been.
 fn managed_profiles(state: &IntegrationState) -> impl Iterator<Item = &str> {
-    let profiles = [&state.control_plane_profile, &state.worker_profile].into_iter();
+    let profiles = [&state.control_plane_identity, &state.worker_identity].into_iter();
     profiles.filter(|profile| profile.is_managed).map(|profile| profile.name.as_str())
 }
 
 /// Creates, updates or removes the integration. `all` are the tags of every object in the cluster.
 pub(crate) async fn apply(aws: &Aws, spec: &ClusterSpec, anchor: &AnchorResource, all: &Tags) -> Result<()> {
     let existing = recorded(anchor);
-    let Some(IntegrationSpec { control_plane_profile, worker_profile, permissions_boundary }) = &spec.integration else {
+    let Some(IntegrationSpec { control_plane_identity, worker_identity, permissions_boundary }) = &spec.integration else {
         return match existing {
             Some(existing) => remove(aws, anchor, &existing).await,
             None => Ok(()),
         };
     };
-    let desired = &state(anchor, control_plane_profile.as_ref(), worker_profile.as_ref());
+    let desired = &state(anchor, control_plane_identity.as_ref(), worker_identity.as_ref());
     if existing.is_none() {
         check_unique_id(aws, &anchor.scope, &anchor.name).await?;
     }
-    let was_managed = |role| existing.as_ref().is_some_and(|existing| existing.profile(role).is_managed);
+    let was_managed = |role| existing.as_ref().is_some_and(|existing| existing.identity(role).is_managed);
     // The tag keeps the name of a managed profile until that is deleted.
     let (replaced, others): (Vec<_>, Vec<_>) =
-        PROFILE_TAGS.into_iter().partition(|(role, _)| was_managed(*role) && !desired.profile(*role).is_managed);
-    let profile_tag = |(role, key): &(MachineRole, &str)| ((*key).to_owned(), desired.profile(*role).name.clone());
+        PROFILE_TAGS.into_iter().partition(|(role, _)| was_managed(*role) && !desired.identity(*role).is_managed);
+    let profile_tag = |(role, key): &(MachineRole, &str)| ((*key).to_owned(), desired.identity(*role).name.clone());
     let cluster_tag =
         (!anchor.tags.contains_key(&desired.cluster_tag)).then(|| (desired.cluster_tag.clone(), tags::OWNED.to_owned()));
     tag_anchor(aws, anchor, others.iter().map(profile_tag).chain(cluster_tag).collect()).await?;
 
     let instances = aws.instances(FRESH).await?;
-    let managed = PROFILE_TAGS.into_iter().filter(|(role, _)| desired.profile(*role).is_managed);
+    let managed = PROFILE_TAGS.into_iter().filter(|(role, _)| desired.identity(*role).is_managed);
     let profiles = managed.map(|(role, _)| {
         instance_profiles::ensure(aws, desired, anchors::vpc_id(anchor), role, permissions_boundary.as_deref(), all, &spec.tags)
     });
@@ -174,7 +174,7 @@ pub(crate) async fn drift(aws: &Aws, anchor: &AnchorResource, max_age: Duration)
         drift.push(format!(
             "node `{}` does not have the instance profile `{}`",
             machine.name(),
-            state.profile(machine.role).name
+            state.identity(machine.role).name
         ));
     }
     drift.extend(discovery::drift(&instances, anchor, &state.cluster_tag));

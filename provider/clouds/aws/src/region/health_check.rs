@@ -2,11 +2,12 @@
 //!
 //! It checks the name of the load balancer. With the record's own name, Route 53 would check the secondary once the primary has
 //! failed over (Route 53 API reference, `HealthCheckConfig$FullyQualifiedDomainName`). Route 53 sends that name as SNI and Host
-//! header, so the workload must serve the path for any host.
+//! header, so the workload must serve the path for any host. A load balancer on another cloud is checked by its IP address,
+//! without SNI.
 
 use aws_sdk_route53::operation::change_tags_for_resource::builders::ChangeTagsForResourceFluentBuilder;
 use aws_sdk_route53::types::{HealthCheck, HealthCheckConfig, HealthCheckType, TagResourceType};
-use clouds::{AnchorResource, Error, HealthCheckSpec, RegionSpec, Result};
+use clouds::{Error, HealthCheckSpec, Result, Scope};
 
 use crate::call::Api;
 use crate::client::Aws;
@@ -22,12 +23,12 @@ const MAX_TAGS: usize = 10;
 const MAX_REFERENCES: u32 = 20;
 
 /// Returns the start of the caller references of a region's health checks.
-fn reference_prefix(anchor: &AnchorResource) -> String {
-    format!("inferadb-{}-", anchor.id)
+fn reference_prefix(owner: &str) -> String {
+    format!("inferadb-{owner}-")
 }
 
 /// Lists the health checks of a region.
-pub(crate) async fn list(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<HealthCheck>> {
+pub(crate) async fn list(aws: &Aws, owner: &str) -> Result<Vec<HealthCheck>> {
     let client = &aws.clients().route53;
     let checks = pages(
         aws,
@@ -38,7 +39,7 @@ pub(crate) async fn list(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<Healt
         |page| (page.health_checks, page.next_marker),
     )
     .await?;
-    let prefix = reference_prefix(anchor);
+    let prefix = reference_prefix(owner);
     Ok(checks.into_iter().filter(|check| check.caller_reference().starts_with(&prefix)).collect())
 }
 
@@ -46,18 +47,18 @@ pub(crate) async fn list(aws: &Aws, anchor: &AnchorResource) -> Result<Vec<Healt
 /// check.
 pub(crate) async fn ensure(
     aws: &Aws,
-    region: &RegionSpec,
-    anchor: &AnchorResource,
+    (scope, user_tags): (&Scope, &Tags),
+    owner: &str,
     spec: &HealthCheckSpec,
     address: &str,
 ) -> Result<String> {
     let interval = i32::from(spec.request_interval);
-    let existing = list(aws, anchor).await?;
+    let existing = list(aws, owner).await?;
     let usable = existing
         .iter()
         .find(|check| check.health_check_config().is_some_and(|config| config.request_interval() == Some(interval)));
     let client = &aws.clients().route53;
-    let object = format!("the health check of region `{}`", region.scope.region);
+    let object = format!("the health check of region `{}`", scope.region);
     let id = if let Some(check) = usable {
         let id = check.id().to_owned();
         if !check.health_check_config().is_some_and(|config| has_settings(config, spec, address)) {
@@ -66,21 +67,22 @@ pub(crate) async fn ensure(
                     client
                         .update_health_check()
                         .health_check_id(&id)
-                        .fully_qualified_domain_name(address)
+                        .set_fully_qualified_domain_name(host_name(address))
+                        .set_ip_address(ip_address(address))
                         .port(HTTPS)
                         .resource_path(&spec.path)
                         .failure_threshold(spec.failure_threshold.into())
-                        .enable_sni(true)
+                        .enable_sni(host_name(address).is_some())
                         .send()
                 })
                 .await?;
         }
         id
     } else {
-        create(aws, anchor, spec, address, &object).await?
+        create(aws, owner, spec, address, &object).await?
     };
     // Route 53 does not accept tags on creation.
-    let desired = desired_tags(region);
+    let desired = desired_tags(scope, user_tags);
     let actual = read_tags(aws, &id, &object).await?;
     let set: Tags =
         desired.iter().filter(|(key, value)| actual.get(*key) != Some(value)).map(|(k, v)| (k.clone(), v.clone())).collect();
@@ -96,10 +98,10 @@ pub(crate) async fn ensure(
 }
 
 /// Returns the provider's tags, and as many of the user's as fit.
-fn desired_tags(spec: &RegionSpec) -> Tags {
-    let mut all = tags::common(&spec.scope, &naming::region_name(&spec.scope), &Tags::new());
-    all.insert(tags::NAME.to_owned(), spec.scope.region.clone());
-    for (key, value) in &spec.tags {
+fn desired_tags(scope: &Scope, user_tags: &Tags) -> Tags {
+    let mut all = tags::common(scope, &naming::region_name(scope), &Tags::new());
+    all.insert(tags::NAME.to_owned(), scope.region.clone());
+    for (key, value) in user_tags {
         if all.len() < MAX_TAGS {
             all.entry(key.clone()).or_insert_with(|| value.clone());
         }
@@ -135,24 +137,34 @@ async fn change_tags(
     Ok(())
 }
 
+fn ip_address(address: &str) -> Option<String> {
+    address.parse::<std::net::Ipv4Addr>().is_ok().then(|| address.to_owned())
+}
+
+fn host_name(address: &str) -> Option<String> {
+    ip_address(address).is_none().then(|| address.to_owned())
+}
+
 fn has_settings(config: &HealthCheckConfig, wanted: &HealthCheckSpec, address: &str) -> bool {
-    config.fully_qualified_domain_name().map(normalize_domain) == Some(normalize_domain(address))
+    config.fully_qualified_domain_name().map(normalize_domain) == host_name(address).as_deref().map(normalize_domain)
+        && config.ip_address() == ip_address(address).as_deref()
         && config.resource_path() == Some(wanted.path.as_str())
         && config.failure_threshold() == Some(wanted.failure_threshold.into())
         && config.port() == Some(HTTPS)
-        && config.enable_sni() == Some(true)
+        && config.enable_sni().unwrap_or_default() == host_name(address).is_some()
 }
 
-async fn create(aws: &Aws, anchor: &AnchorResource, wanted: &HealthCheckSpec, address: &str, object: &str) -> Result<String> {
+async fn create(aws: &Aws, owner: &str, wanted: &HealthCheckSpec, address: &str, object: &str) -> Result<String> {
     let client = &aws.clients().route53;
     let config = HealthCheckConfig::builder()
         .r#type(HealthCheckType::Https)
-        .fully_qualified_domain_name(address)
+        .set_fully_qualified_domain_name(host_name(address))
+        .set_ip_address(ip_address(address))
         .port(HTTPS)
         .resource_path(&wanted.path)
         .failure_threshold(wanted.failure_threshold.into())
         .request_interval(wanted.request_interval.into())
-        .enable_sni(true)
+        .enable_sni(host_name(address).is_some())
         .build()
         .map_err(|error| Error::Api {
             operation: "route53:CreateHealthCheck",
@@ -164,7 +176,7 @@ async fn create(aws: &Aws, anchor: &AnchorResource, wanted: &HealthCheckSpec, ad
     let hash = naming::digest(&settings, 12);
     let mut last_failure = None;
     for attempt in 0..MAX_REFERENCES {
-        let reference = format!("{}{hash}-{attempt}", reference_prefix(anchor));
+        let reference = format!("{}{hash}-{attempt}", reference_prefix(owner));
         let created = aws
             .call(Api::Route53, "route53:CreateHealthCheck", object)
             .send(|| client.create_health_check().caller_reference(&reference).health_check_config(config.clone()).send())
@@ -187,8 +199,15 @@ async fn create(aws: &Aws, anchor: &AnchorResource, wanted: &HealthCheckSpec, ad
     ))
 }
 
-/// Deletes a health check.
-pub(crate) async fn delete(aws: &Aws, id: &str) -> Result<()> {
+/// Deletes the health checks of a region, except for one.
+pub(crate) async fn delete_all(aws: &Aws, owner: &str, kept: Option<&str>) -> Result<()> {
+    for check in list(aws, owner).await?.iter().filter(|check| Some(check.id()) != kept) {
+        delete(aws, check.id()).await?;
+    }
+    Ok(())
+}
+
+async fn delete(aws: &Aws, id: &str) -> Result<()> {
     let client = &aws.clients().route53;
     let deleted = aws
         .call(Api::Route53, "route53:DeleteHealthCheck", format!("health check `{id}`"))

@@ -56,7 +56,7 @@ pub(crate) fn state(balancer: &LoadBalancer, security_group_id: &str, target_gro
         id: load_balancer::arn_of(balancer).to_owned(),
         public: load_balancer::is_public(balancer),
         address: balancer.dns_name().unwrap_or_default().to_owned(),
-        security_group_id: security_group_id.to_owned(),
+        firewall_id: security_group_id.to_owned(),
         target_group_ids: target_groups.to_vec(),
         allowed_cidrs: Vec::new(),
         proxy_protocol: false,

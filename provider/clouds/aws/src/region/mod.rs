@@ -3,6 +3,7 @@
 mod dns;
 mod egress;
 mod existing;
+pub(crate) mod external_record;
 mod health_check;
 mod hosted_zone;
 mod ingress;
@@ -10,6 +11,7 @@ mod interfaces;
 mod nat;
 mod network;
 mod parts;
+mod record_sets;
 mod routes;
 mod s3_endpoint;
 mod state;

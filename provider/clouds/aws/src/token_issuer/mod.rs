@@ -45,7 +45,7 @@ pub(crate) async fn apply(aws: &Aws, cluster: &ClusterRef, spec: &TokenIssuerSpe
         documents::publish(aws, &name, &issuer_documents(&url, &spec.keys)).await?;
     }
     let provider_id = oidc_provider::ensure(aws, cluster, &url, &all, &spec.tags).await?;
-    Ok(TokenIssuer { url, provider_id })
+    Ok(TokenIssuer { url, provider_id: Some(provider_id) })
 }
 
 /// Sets the URL in the tags of the anchor. Deletes the issuer with another URL that a failed apply has left.
@@ -68,7 +68,7 @@ async fn record(aws: &Aws, cluster: &ClusterRef, url: &str) -> Result<()> {
 /// Returns the token issuer in the tags of a cluster's anchor.
 pub(crate) async fn recorded(aws: &Aws, anchor: &AnchorResource) -> Result<Option<TokenIssuer>> {
     let Some(url) = anchor.tags.get(tags::TOKEN_ISSUER) else { return Ok(None) };
-    Ok(Some(TokenIssuer { url: url.clone(), provider_id: oidc_provider::arn(aws.identity().await?, url) }))
+    Ok(Some(TokenIssuer { url: url.clone(), provider_id: Some(oidc_provider::arn(aws.identity().await?, url)) }))
 }
 
 /// Returns why AWS refuses the tokens of a cluster, or accepts those of others, one sentence for each reason.
@@ -89,7 +89,8 @@ pub(crate) async fn drift(aws: &Aws, anchor: &AnchorResource, keys: Option<&str>
             tokio::try_join!(public_bucket::drift(aws, &name), documents::drift(aws, &name, expected.as_ref()))?;
         Ok([settings, documents].concat())
     };
-    let (of_bucket, of_provider) = tokio::try_join!(of_bucket, oidc_provider::drift(aws, &issuer.provider_id))?;
+    let arn = oidc_provider::arn(aws.identity().await?, &issuer.url);
+    let (of_bucket, of_provider) = tokio::try_join!(of_bucket, oidc_provider::drift(aws, &arn))?;
     Ok([of_bucket, of_provider].concat())
 }
 

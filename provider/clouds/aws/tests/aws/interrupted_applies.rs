@@ -100,8 +100,7 @@ async fn resumes_interrupted_regions_and_clusters() {
                     root_disk: RootDisk { size_gib: 20, volume_type: "gp3".to_owned(), encryption_key: None },
                     user_data: Zeroizing::new(format!("# {ownership_id}\n").into_bytes()),
                     bundle_fingerprint: "0123456789abcdef".to_owned(),
-                    metadata_hop_limit: 1,
-                    instance_profile: None,
+                    identity: None,
                     tags: BTreeMap::new(),
                 };
                 cloud.create_machine(&cluster_ref, &spec).await?;

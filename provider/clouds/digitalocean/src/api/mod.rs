@@ -15,11 +15,12 @@ use http::{Method, Request, header};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
+use tokio::sync::Mutex;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use self::types::{Caches, Resource, Size};
-use crate::transport::{self, Failure, Repeat, Transport, if_exists};
+use crate::requests::{self, Failure, Repeat, Sender, if_exists};
 
 /// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
 pub(crate) const CACHED: Duration = Duration::from_secs(5);
@@ -39,18 +40,26 @@ type Called<T> = std::result::Result<T, Failure>;
 pub(crate) struct Api(Arc<Shared>);
 
 struct Shared {
-    transport: Arc<Transport>,
+    sender: Arc<Sender>,
     url: String,
     token: Zeroizing<String>,
     caches: Caches,
     sizes: SharedRead<Vec<Size>>,
+    vpc_creation: Mutex<()>,
 }
 
 impl Api {
-    pub(crate) fn new(transport: Arc<Transport>, url: &str, token: Zeroizing<String>) -> Result<Self> {
-        transport::endpoint("api_endpoint", url)?;
+    pub(crate) fn new(sender: Arc<Sender>, url: &str, token: Zeroizing<String>) -> Result<Self> {
+        requests::endpoint("api_endpoint", url)?;
         let url = url.trim_end_matches('/').to_owned();
-        Ok(Self(Arc::new(Shared { transport, url, token, caches: Caches::default(), sizes: SharedRead::default() })))
+        Ok(Self(Arc::new(Shared {
+            sender,
+            url,
+            token,
+            caches: Caches::default(),
+            sizes: SharedRead::default(),
+            vpc_creation: Mutex::default(),
+        })))
     }
 
     async fn send(&self, operation: &'static str, method: Method, path: &str, body: Bytes, repeat: Repeat) -> Called<Json> {
@@ -64,7 +73,7 @@ impl Api {
                 .header(header::CONTENT_TYPE, "application/json")
                 .body(body.clone())
         };
-        let response = self.0.transport.send(repeat, &request).await;
+        let response = self.0.sender.send(repeat, &request).await;
         let response = response.map_err(|message| Failure::without_response(operation, &object, message))?;
         // Callers that need a body notice that it is missing.
         let mut json: Json = serde_json::from_slice(response.body()).unwrap_or_default();
@@ -116,6 +125,11 @@ impl Api {
             }
             page += 1;
         }
+    }
+
+    /// Returns the lock under which the VPCs of this region are created.
+    pub(crate) fn vpc_creation(&self) -> &Mutex<()> {
+        &self.0.vpc_creation
     }
 
     pub(crate) async fn sizes(&self) -> Result<Arc<Vec<Size>>> {
@@ -211,7 +225,9 @@ impl Api {
     pub(crate) async fn delete<T: Resource>(&self, object: &T) -> Called<()> {
         let mut poll = Poll::new(Duration::from_mins(5), LONGEST_PAUSE);
         loop {
-            let Err(failure) = if_exists(self.change(T::DELETE, Method::DELETE, &object.path(), None).await) else {
+            let failure = if_exists(self.change(T::DELETE, Method::DELETE, &object.path(), None).await).err();
+            // A deleted image is not a 404 (`resource_custom_image.go` in digitalocean/terraform-provider-digitalocean).
+            let Some(failure) = failure.filter(|failure| !failure.message.contains("already deleted")) else {
                 T::cache(&self.0.caches).invalidate();
                 return Ok(());
             };

@@ -25,7 +25,7 @@ pub(crate) trait Resource: DeserializeOwned + Clone + Send + Sync + 'static {
 }
 
 macro_rules! resources {
-    ($($key:ident: $type:ty = $path:literal, $query:literal;)*) => {
+    ($($key:ident: $type:ty = $path:literal, $query:literal, $scope:literal;)*) => {
         /// The last list of each kind.
         #[derive(Default)]
         pub(crate) struct Caches {
@@ -36,10 +36,10 @@ macro_rules! resources {
             const PATH: &str = $path;
             const QUERY: &str = $query;
             const KEY: &str = stringify!($key);
-            const READ: &str = concat!(stringify!($key), ":read");
-            const CREATE: &str = concat!(stringify!($key), ":create");
-            const UPDATE: &str = concat!(stringify!($key), ":update");
-            const DELETE: &str = concat!(stringify!($key), ":delete");
+            const READ: &str = concat!($scope, ":read");
+            const CREATE: &str = concat!($scope, ":create");
+            const UPDATE: &str = concat!($scope, ":update");
+            const DELETE: &str = concat!($scope, ":delete");
 
             fn cache(caches: &Caches) -> &SharedRead<Vec<Self>> {
                 &caches.$key
@@ -57,12 +57,13 @@ macro_rules! resources {
 }
 
 resources! {
-    droplet: Droplet = "/v2/droplets", "";
-    firewall: Firewall = "/v2/firewalls", "";
-    image: Image = "/v2/images", "&private=true";
-    load_balancer: LoadBalancer = "/v2/load_balancers", "";
-    ssh_key: SshKey = "/v2/account/keys", "";
-    vpc: Vpc = "/v2/vpcs", "";
+    droplet: Droplet = "/v2/droplets", "", "droplet";
+    firewall: Firewall = "/v2/firewalls", "", "firewall";
+    image: Image = "/v2/images", "&private=true", "image";
+    load_balancer: LoadBalancer = "/v2/load_balancers", "", "load_balancer";
+    ssh_key: SshKey = "/v2/account/keys", "", "ssh_key";
+    volume: Volume = "/v2/volumes", "", "block_storage";
+    vpc: Vpc = "/v2/vpcs", "", "vpc";
 }
 
 #[derive(Deserialize)]
@@ -230,4 +231,20 @@ pub(crate) struct DomainRecord {
     pub(crate) r#type: String,
     pub(crate) name: String,
     pub(crate) data: String,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Volume {
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) region: Region,
+    pub(crate) size_gigabytes: u32,
+    pub(crate) droplet_ids: Vec<u64>,
+    pub(crate) tags: Vec<String>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+pub(crate) struct Region {
+    pub(crate) slug: String,
 }

@@ -22,7 +22,7 @@ use crate::client::DigitalOcean;
 use crate::load_balancer::Balancer;
 use crate::machines::{self, droplets};
 use crate::records::Record;
-use crate::{images, naming, tags};
+use crate::{images, integration, naming, tags};
 
 #[async_trait]
 impl ClusterApi for DigitalOcean {
@@ -42,7 +42,12 @@ impl ClusterApi for DigitalOcean {
         update_tags(self, &anchor, &nodes, &spec.tags).await?;
         // Another apply may have adopted the cluster in the meantime.
         let anchor = anchors::require(self, Cluster, id, cx.ownership_id).await?;
-        let state = describe(self, &anchors::update(self, anchor, |record| record.tags.clone_from(&spec.tags)).await?).await?;
+        let change = |record: &mut Record| {
+            record.tags.clone_from(&spec.tags);
+            let integration = record.integration.take().unwrap_or_default();
+            record.integration = (spec.integration.is_some() || integration.previous_issuer.is_some()).then_some(integration);
+        };
+        let state = describe(self, &anchors::update(self, anchor, change).await?).await?;
         cx.observer.observe(&state);
         Ok(state)
     }
@@ -56,7 +61,7 @@ impl ClusterApi for DigitalOcean {
         Ok(ClusterImport { serves_ingress: cluster.allows_ingress, ..ClusterImport::default() })
     }
 
-    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, _: VolumePolicy) -> Result<()> {
+    async fn delete_cluster(&self, anchor_id: &str, ownership_id: &OwnershipId, volumes: VolumePolicy) -> Result<()> {
         let Some(anchor) = anchors::owned(self, Cluster, anchor_id, ownership_id).await? else { return Ok(()) };
         let name = naming::object(anchor_id);
         // First, so that no Droplet runs without its firewall.
@@ -64,6 +69,9 @@ impl ClusterApi for DigitalOcean {
         self.api.delete_all(|firewall: &Firewall| firewall.name == name).await?;
         Balancer::api(&anchor.vpc, anchor_id).delete(&self.api).await?;
         self.api.delete_all(|key: &SshKey| key.name == name).await?;
+        if volumes == VolumePolicy::Delete {
+            integration::delete_volumes(self, &anchor).await?;
+        }
         images::delete_unused(&self.api, anchor_id).await?;
         tags::delete_all(&self.api, anchor_id).await?;
         self.records.delete(&anchor.vpc.id, Cluster, &anchor.record).await
@@ -137,6 +145,8 @@ async fn describe(cloud: &DigitalOcean, anchor: &Anchor) -> Result<ClusterState>
     let access = firewall.access();
     let mut state = ClusterState {
         anchor_id: id.clone(),
+        integration: integration::state(anchor),
+        token_issuer: integration::token_issuer(anchor),
         node_cidr: Some(anchor.vpc.ip_range),
         talos_api_allowed_cidrs: access.talos_api_cidrs,
         allows_ingress: access.allows_ingress,

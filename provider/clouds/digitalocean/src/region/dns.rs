@@ -9,7 +9,7 @@ use crate::api::Api;
 use crate::api::types::DomainRecord;
 use crate::client::DigitalOcean;
 use crate::records::{DnsEntry, RegionRecord};
-use crate::transport::if_exists;
+use crate::requests::if_exists;
 
 const APEX: &str = "@";
 const TTL_SECONDS: u32 = 60;

@@ -45,7 +45,8 @@ impl RegionApi for DigitalOcean {
             record.tags.clone_from(&spec.tags);
             self.records.write_region(&id, &record).await?;
         }
-        let ingress = Balancer::ingress(&vpc).apply(&self.api, &AccessLists::allowing(&spec.ingress_allowed_cidrs, &[])).await?;
+        let balancer = Balancer::ingress(&vpc).with_proxy_protocol(spec.ingress_proxy_protocol);
+        let ingress = balancer.apply(&self.api, &AccessLists::allowing(&spec.ingress_allowed_cidrs, &[])).await?;
         dns::apply(self, &id, record, spec.dns.as_ref().map(|dns| dns::entry(dns, &ingress.ip))).await?;
         // Another apply may have adopted the region in the meantime.
         let state = describe(self, &anchors::require(self, Region, &id, cx.ownership_id).await?.vpc).await?;
@@ -92,11 +93,13 @@ fn network_state(vpc: &Vpc) -> RegionState {
 async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
     let (mut state, balancer) = (network_state(vpc), Balancer::ingress(vpc));
     if let Some(ingress) = balancer.find(&cloud.api, CACHED).await? {
+        let balancer = balancer.with_proxy_protocol(ingress.enable_proxy_protocol);
         if !balancer.is_intact(&ingress) || ingress.firewall != AccessLists::allowing(&ingress.firewall.cidrs(), &[]) {
             state.drift.push("the ingress load balancer has other settings".to_owned());
         }
         state.ingress = Some(IngressState {
             public: true,
+            proxy_protocol: ingress.enable_proxy_protocol,
             target_group_ids: vec![balancer.target_tag()],
             allowed_cidrs: ingress.firewall.cidrs(),
             id: ingress.id,

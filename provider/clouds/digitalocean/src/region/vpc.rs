@@ -23,6 +23,8 @@ pub(super) async fn ensure(cloud: &DigitalOcean, scope: &Scope, cidr: Ipv4Net, o
 }
 
 async fn find_or_create(api: &Api, name: &str, body: &Json) -> Result<Vpc> {
+    // DigitalOcean has races when it assigns CIDR blocks (`resource_vpc.go` in digitalocean/terraform-provider-digitalocean).
+    let _creating = api.vpc_creation().lock().await;
     let is_same = |vpc: &Vpc| vpc.name == name;
     match api.find(FRESH, is_same).await? {
         Some(vpc) => Ok(vpc),

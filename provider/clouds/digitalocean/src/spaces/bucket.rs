@@ -9,7 +9,7 @@ use http::Method;
 use quick_xml::escape::escape;
 
 use super::request::{Request, Spaces};
-use crate::transport::if_exists;
+use crate::requests::if_exists;
 
 /// A bucket, which need not exist.
 #[derive(Clone)]

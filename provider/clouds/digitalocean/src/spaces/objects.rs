@@ -7,7 +7,7 @@ use http::{Method, Response};
 use quick_xml::escape::escape;
 
 use super::bucket::Space;
-use crate::transport::{Failure, if_exists};
+use crate::requests::{Failure, if_exists};
 
 /// All parts of an upload but the last need at least 5 MiB.
 const PART_SIZE: usize = 8 << 20;

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use clouds::poll::Poll;
 use http::{Method, Response, Uri};
 use md5::{Digest, Md5};
 use time::OffsetDateTime;
@@ -13,11 +15,11 @@ use zeroize::Zeroizing;
 
 use super::signature::{AccessKey, encode};
 use super::xml::Xml;
-use crate::transport::{self, Failure, Repeat, Transport};
+use crate::requests::{self, Failure, Repeat, Sender};
 
 #[derive(Clone)]
 pub(crate) struct Spaces {
-    transport: Arc<Transport>,
+    sender: Arc<Sender>,
     key: Arc<AccessKey>,
     template: String,
     endpoint: Uri,
@@ -25,13 +27,13 @@ pub(crate) struct Spaces {
 }
 
 impl Spaces {
-    pub(crate) fn new(transport: Arc<Transport>, template: &str, region: &str, key: Arc<AccessKey>) -> clouds::Result<Self> {
-        let endpoint = transport::endpoint("spaces_endpoint", &template.replace(' ', "").replace("{{.Region}}", region))?;
-        Ok(Self { transport, key, template: template.to_owned(), endpoint, region: region.to_owned() })
+    pub(crate) fn new(sender: Arc<Sender>, template: &str, region: &str, key: Arc<AccessKey>) -> clouds::Result<Self> {
+        let endpoint = requests::endpoint("spaces_endpoint", &template.replace(' ', "").replace("{{.Region}}", region))?;
+        Ok(Self { sender, key, template: template.to_owned(), endpoint, region: region.to_owned() })
     }
 
     pub(crate) fn in_region(&self, region: &str) -> clouds::Result<Self> {
-        Self::new(Arc::clone(&self.transport), &self.template, region, Arc::clone(&self.key))
+        Self::new(Arc::clone(&self.sender), &self.template, region, Arc::clone(&self.key))
     }
 
     pub(crate) fn host(&self) -> &str {
@@ -78,8 +80,23 @@ impl Request<'_> {
         self.header("content-md5", &STANDARD.encode(Md5::digest(&document))).body(document.as_bytes())
     }
 
+    /// Retries while a bucket is being created or deleted, as digitalocean/terraform-provider-digitalocean does.
     pub(crate) async fn send(&self) -> Result<Response<Bytes>, Failure> {
-        let Spaces { transport, key, endpoint, .. } = self.spaces;
+        let mut poll = Poll::new(Duration::from_mins(2), Duration::from_secs(5));
+        // Callers have seen the bucket in the list.
+        let is_early = |code: &str| {
+            code == "OperationAborted" || (code == "NoSuchBucket" && ![Method::HEAD, Method::DELETE].contains(&self.method))
+        };
+        loop {
+            match self.send_signed().await {
+                Err(failure) if is_early(&failure.code) && poll.pause().await => {}
+                result => return result,
+            }
+        }
+    }
+
+    async fn send_signed(&self) -> Result<Response<Bytes>, Failure> {
+        let Spaces { sender, key, endpoint, .. } = self.spaces;
         let segments: Vec<String> = self.path.split('/').map(encode).collect();
         let path = format!("{}/{}", endpoint.path().trim_end_matches('/'), segments.join("/"));
         let query = self.query.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("&");
@@ -94,7 +111,7 @@ impl Request<'_> {
             let builder = http::Request::builder().method(&self.method).uri(url.trim_end_matches('?'));
             headers.into_iter().fold(builder, |builder, (name, value)| builder.header(name, value)).body(self.body.clone())
         };
-        let response = transport.send(Repeat::Safe, &request).await.map_err(|message| self.failure(message))?;
+        let response = sender.send(Repeat::Safe, &request).await.map_err(|message| self.failure(message))?;
         if response.status().is_success() { Ok(response) } else { Err(self.refusal(&response)) }
     }
 

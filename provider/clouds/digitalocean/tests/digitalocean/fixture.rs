@@ -157,8 +157,7 @@ impl Run {
             root_disk: RootDisk { size_gib: 50, volume_type: String::new(), encryption_key: None },
             user_data: self.user_data.as_bytes().to_vec().into(),
             bundle_fingerprint: "0123".to_owned(),
-            metadata_hop_limit: 1,
-            instance_profile: None,
+            identity: None,
             tags: self.tags.clone(),
         };
         self.cloud.create_machine(&cluster, &spec).await

@@ -92,7 +92,7 @@ async fn describe(docker: &Docker, anchor: &AnchorResource, max_age: Duration) -
     };
     Ok(ClusterState {
         anchor_id: anchor.id.clone(),
-        api_security_group_id: String::new(),
+        api_firewall_id: String::new(),
         public_api: None,
         api_load_balancer_id: api.map(|container| container.name.clone()).unwrap_or_default(),
         api_address: api.and_then(|container| host_port(container, KUBERNETES_API_PORT)).unwrap_or_default(),

@@ -100,7 +100,7 @@ fn ingress_state(docker: &Docker, container: &Container) -> IngressState {
         id: container.name.clone(),
         public: true,
         address: docker.published_address().reachable_at,
-        security_group_id: String::new(),
+        firewall_id: String::new(),
         target_group_ids: vec![container.name.clone()],
         allowed_cidrs: vec![ANYWHERE],
         proxy_protocol: false,

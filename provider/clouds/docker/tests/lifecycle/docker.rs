@@ -97,8 +97,7 @@ fn machine_spec(role: MachineRole, pool: &str, index: u32, replaces: Option<Stri
         root_disk: RootDisk { size_gib: 20, volume_type: "gp3".to_owned(), encryption_key: None },
         user_data: Zeroizing::new(b"version: v1alpha1\n# not a config\n".to_vec()),
         bundle_fingerprint: "0123456789abcdef".to_owned(),
-        metadata_hop_limit: 1,
-        instance_profile: None,
+        identity: None,
         tags: team("platform"),
     }
 }

@@ -38,8 +38,9 @@ pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
     }
     // Only now. Otherwise, the retries of a failed upgrade would replace the snapshots from before it.
     if cx.observed.observation.completed.contains(&Task::Snapshot)
-        && let Err(error) = delete_old_snapshots(run.cloud(), run.spec, &cx.keyring.bundle).await
+        && let Err(error) = delete_old_snapshots(run.provider, run.spec, &cx.keyring.bundle).await
     {
+        let error = error.detail_text();
         let detail = format!("{error}\n\nThe cluster is up to date. The next apply that takes a snapshot tries again.");
         run.recorder.warn(Diagnostic::warning("Cannot delete old etcd snapshots").detail(detail).at(path!("etcd_snapshots")));
     }

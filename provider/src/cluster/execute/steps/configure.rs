@@ -113,7 +113,7 @@ pub(crate) async fn set_trust(cx: &Context<'_>, node: ObservedNode<'_>, trust: T
 pub(crate) async fn restart_pods(cx: &Context<'_>) -> Result<(), Diagnostics> {
     cx.report("Restarting the pods that know only the old CA");
     // The folder of the snapshots depends on the CAs, and other programs can take one at any time.
-    store_secrets(cx.run.cloud(), cx.run.spec, &cx.keyring.bundle).await?;
+    store_secrets(cx.run.provider, cx.run.spec, &cx.keyring.bundle).await?;
     let restarted = cx.within(BOOT_TIMEOUT).restart_pods_with_previous_ca(cx.keyring.bundle.kubernetes_ca()).await;
     restarted.map_err(|error| short_wait_error(error, "Check these pods and their PodDisruptionBudgets."))
 }

@@ -15,9 +15,6 @@ use crate::cluster::spec::machine_config::{ConfigGenerator, boot_config};
 use crate::cluster::spec::nodes::DesiredNode;
 use crate::diagnostics;
 
-/// Hop limit of the metadata service, which keeps pods from reading the user data.
-const METADATA_HOP_LIMIT: u8 = 1;
-
 /// A machine to boot.
 pub(crate) struct Boot<'a> {
     pub(crate) node: &'a DesiredNode,
@@ -67,8 +64,7 @@ impl Boot<'_> {
             },
             user_data: Zeroizing::new(config.to_yaml().as_bytes().to_vec()),
             bundle_fingerprint: configs.bundle_fingerprint(),
-            metadata_hop_limit: METADATA_HOP_LIMIT,
-            instance_profile: cx.run.cluster.integration.as_ref().map(|integration| integration.profile(node.role).name.clone()),
+            identity: cx.run.cluster.integration.as_ref().map(|integration| integration.identity(node.role).name.clone()),
             tags,
         };
         Ok((machine, config))

@@ -33,8 +33,9 @@ pub(crate) async fn initialize_nodes(cx: &Context<'_>) -> Result<(), Diagnostics
     let pending = cx.observed.nodes().into_iter().filter(|node| node.state.needs_initialization);
     let pending: Vec<_> = pending.filter_map(|node| Some((node.machine, kubernetes_node(node.machine, &objects)?))).collect();
     for (machine, object) in &pending {
-        if object.provider_id.is_none() {
-            let provider_id = (controller.cloud.provider_id)(&machine.zone, &machine.id);
+        if object.provider_id.is_none()
+            && let Some(provider_id) = cx.run.cloud().provider_id(machine)
+        {
             cx.operation.set_provider_id(&object.name, &provider_id).await.map_err(lifecycle_error)?;
         }
     }

@@ -18,7 +18,7 @@ pub(crate) async fn snapshot_etcd(cx: &Context<'_>, plan: &Plan) -> Result<(), D
     };
     let addresses = cx.observed.addresses(planner::Machine::is_healthy_voter);
     let snapshot = Box::pin(cx.operation.etcd_snapshot(&addresses));
-    take_snapshot(cx.run.cloud(), cx.run.spec, cx.keyring.stored(), &versions, snapshot).await.map_err(|error| {
+    take_snapshot(cx.run.provider, cx.run.spec, cx.keyring.stored(), &versions, snapshot).await.map_err(|error| {
         let change = plan.steps.iter().find_map(PlannedStep::risk_to_etcd).unwrap_or("change");
         Diagnostic::error(format!("Cannot take an etcd snapshot before the {change}"))
             .detail(format!(

@@ -11,8 +11,10 @@ use tf_provider::Diagnostics;
 use super::configure::{check_health, set_labels};
 use super::controller::not_initialized;
 use super::reachability;
+use crate::cluster::execute::controller_token::apply_token;
 use crate::cluster::execute::errors::lifecycle_error;
 use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode, RESPONSE_TIMEOUT};
+use crate::diagnostics;
 
 /// How long a node that has been running may take to become healthy. After that, the next apply replaces it.
 const RECOVERY_TIMEOUT: Duration = Duration::from_mins(10);
@@ -52,6 +54,8 @@ pub(crate) async fn verify_nodes(cx: &Context<'_>, nodes: Vec<ObservedNode<'_>>)
         return Ok(());
     }
     let names = cx.run.unless_crashed(&ids(&nodes), Box::pin(wait_until_healthy(cx, &nodes))).await?;
+    let hidden: Vec<_> = nodes.iter().map(|node| cx.run.cloud().hide_user_data(&node.machine.id)).collect();
+    try_join_all(hidden).await.map_err(|error| diagnostics::apply_error("Cannot remove the user data from a node", &error))?;
     let objects = cx.kubernetes_nodes().await?;
     for node in nodes {
         if let Some(object) = names.get(&node.address()?).and_then(|name| objects.get(name)) {
@@ -123,6 +127,7 @@ async fn wait_until_healthy(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Res
     if let Some(controller) =
         cx.configs().controller().filter(|_| cx.run.is_creating() || !nodes.iter().any(|node| node.state.needs_initialization))
     {
+        Box::pin(apply_token(cx.run, &cx.operation)).await?;
         let names: Vec<String> = names.values().cloned().collect();
         cx.operation.wait_for_initialization(&names).await.map_err(|error| not_initialized(controller, error))?;
     }

@@ -11,6 +11,7 @@ use tf_provider::{Diagnostic, Diagnostics, ReadContext, Value};
 use super::nodes::{ExistingNode, ExistingNodes};
 use super::patches::none;
 use crate::cidr::{DEFAULT_POD_CIDR, DEFAULT_SERVICE_CIDR};
+use crate::cloud_blocks::Setting;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::{ClusterModel, ControlPlane, WorkerPool};
 use crate::cluster::spec::endpoints::{endpoint, host, set_endpoints};
@@ -20,8 +21,8 @@ use crate::provider_data::ProviderData;
 use crate::values::list_value;
 use crate::{ownership, tags};
 
-/// Defaults of `disk_size` and `disk_type`.
-const DEFAULT_DISK: (i64, &str) = (50, clouds::DEFAULT_DISK_TYPE);
+/// Default of `disk_size`.
+const DEFAULT_DISK_SIZE: i64 = 50;
 
 pub(super) async fn read(
     cx: &ReadContext<ProviderData>,
@@ -74,16 +75,11 @@ pub(super) async fn read(
         credentials_in_state: false.into(),
         cloud_integration: false.into(),
         oidc_issuer_url: Value::Null,
-        control_plane_instance_profile: Value::Null,
-        worker_instance_profile: Value::Null,
-        permissions_boundary: Value::Null,
-        ecr_credentials: Value::Null,
+        registry_credentials: Value::Null,
         delete_volumes: Value::Null,
         cloud_cluster_id: Value::Null,
         previous_issuer_url: Value::Null,
         drain_timeout: Value::Null,
-        autoscaling_role_arn: Value::Null,
-        disk_kms_key_arn: details.root_disks.get(&control_plane.machine.id).and_then(|disk| disk.encryption_key.clone()).into(),
         node_generations: Value::Null,
         ca_generation: 0.into(),
         deletion_protection: Value::Null,
@@ -96,13 +92,13 @@ pub(super) async fn read(
         provider_type: id.region.cloud_region.provider_type.as_str().into(),
         provider_region: id.region.cloud_region.provider_region.as_str().into(),
         config_contract: existing.config_contract.as_str().into(),
-        security_group_id: cluster.anchor_id.as_str().into(),
+        anchor_id: cluster.anchor_id.as_str().into(),
         drift: Value::Known(Vec::new()),
         endpoint: endpoint.into(),
         internal_endpoint: Value::Null,
         node_cidr: Value::Null,
         talos_endpoint: Value::Null,
-        oidc_provider_arn: Value::Null,
+        oidc_provider_id: Value::Null,
         oidc_documents: Value::Null,
         nodes: Value::Null,
         kubeconfig: Value::Null,
@@ -111,8 +107,13 @@ pub(super) async fn read(
         worker_pool: Value::Known(Vec::new()),
         etcd_snapshots: Value::Null,
         restore_from: Value::Null,
+        aws: Value::Null,
+        digitalocean: Value::Null,
+        gcp: Value::Null,
         timeouts: Value::Null,
     };
+    let disk_key = details.root_disks.get(&control_plane.machine.id).and_then(|disk| disk.encryption_key.clone());
+    model.set_setting(Setting::DiskKey, disk_key.into());
     set_endpoints(&mut model, cluster);
     super::integration::set(&mut model, cluster, details, bundle, existing)?;
     set_cidrs(&mut model, control_plane, &config, bundle);
@@ -260,18 +261,18 @@ fn disk(
     region_context: &RegionContext,
     details: &ClusterImport,
     sample: &ExistingNode,
-) -> (i64, String) {
+) -> (i64, Option<String>) {
     if let Some(disk) = details.root_disks.get(&sample.machine.id) {
-        return (i64::from(disk.size_gib), disk.volume_type.clone());
+        return (i64::from(disk.size_gib), Some(disk.volume_type.clone()));
     }
-    let (size, disk_type) = DEFAULT_DISK;
-    if region_context.region_id.cloud_region.descriptor().capabilities.root_disks.is_supported() {
+    let (size, disk_type) = (DEFAULT_DISK_SIZE, region_context.region_id.cloud_region.descriptor().disk_types.first().copied());
+    if let Some(disk_type) = disk_type {
         cx.warn(Diagnostic::warning(format!("Cannot find the root disk of node `{}`", sample.name)).detail(format!(
             "The disk is detached or has lost its tags, so the import assumes `disk_size = {size}` and `disk_type = \"{disk_type}\"`. If the disk \
              has another size or type, attach it to the node with its original tags, and import again."
         )));
     }
-    (size, disk_type.to_owned())
+    (size, disk_type.map(str::to_owned))
 }
 
 /// Returns `zones`, or an empty list if the nodes are spread over all zones of the region that offer their machine type.

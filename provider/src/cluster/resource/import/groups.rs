@@ -8,6 +8,7 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, Value};
 
 use super::patches::none;
+use crate::cloud_blocks::Setting;
 use crate::cluster::access::region_context::RegionContext;
 use crate::cluster::model::{Autoscaling, ClusterModel, Spot, WorkerPool};
 use crate::cluster::spec::groups::{GROUP_LABEL, SPOT_LABEL, SPOT_TAINT};
@@ -44,9 +45,9 @@ pub(super) async fn add_pools(
         pools.retain(|pool| pool.name.as_str() != Some(&first.pool));
         let zones = zones(region_context, first).await;
         pools.push(WorkerPool { zones, ..pool(region_context, first, groups, &config, &disk) });
-        model.autoscaling_role_arn = first.role.clone().into();
+        model.set_setting(Setting::GroupRole, first.role.clone().into());
         // Unlike a node, the template has the latest setting.
-        model.disk_kms_key_arn = disk.encryption_key.into();
+        model.set_setting(Setting::DiskKey, disk.encryption_key.into());
         samples.push(GroupSample { group: first.clone(), config });
     }
     pools.sort_by(|a, b| a.name.as_str().cmp(&b.name.as_str()));

@@ -1,11 +1,12 @@
 //! Reads `cloud_integration` and the attributes that depend on it.
 
-use clouds::{ClusterImport, ClusterState, InstanceProfile};
+use clouds::{ClusterImport, ClusterState, NodeIdentity};
 use talos::config::MachineConfig;
 use talos::secrets::SecretsBundle;
 use tf_provider::Diagnostics;
 
 use super::nodes::ExistingNodes;
+use crate::cloud_blocks::Setting;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::resource::token_issuer;
 use crate::cluster::spec::cloud_controller;
@@ -24,13 +25,13 @@ pub(super) fn set(
         return Ok(());
     }
     token_issuer::read_attributes(model, cluster, bundle)?;
-    let configured = |profile: &InstanceProfile| (!profile.is_managed).then(|| profile.name.clone()).into();
-    model.control_plane_instance_profile = configured(&integration.control_plane_profile);
-    model.worker_instance_profile = configured(&integration.worker_profile);
-    model.permissions_boundary = details.permissions_boundary.clone().into();
-    let patch =
-        cloud_controller::of_cloud(model).map(|cloud| cloud_controller::credential_provider_patch(cloud, &existing.version));
+    let configured = |identity: &NodeIdentity| (!identity.is_managed).then(|| identity.name.clone()).into();
+    model.set_setting(Setting::ControlPlaneIdentity, configured(&integration.control_plane_identity));
+    model.set_setting(Setting::WorkerIdentity, configured(&integration.worker_identity));
+    model.set_setting(Setting::PermissionsBoundary, details.permissions_boundary.clone().into());
+    let provider = cloud_controller::of_cloud(model).and_then(|cloud| cloud.credential_provider.as_ref());
+    let patch = provider.map(|provider| cloud_controller::credential_provider_patch(provider, &existing.version));
     let own = patch.and_then(|patch| MachineConfig::parse(&patch, &existing.version).ok());
-    model.ecr_credentials = own.is_some_and(|own| config.has_credential_providers_of(&own)).into();
+    model.registry_credentials = own.is_some_and(|own| config.has_credential_providers_of(&own)).into();
     Ok(())
 }

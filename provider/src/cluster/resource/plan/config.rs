@@ -1,6 +1,6 @@
 //! Checks that need only the configuration and the state.
 
-use clouds::ProviderType;
+use clouds::{Descriptor, ProviderType, Support};
 use talos::patch::Patch;
 use talos::version::{KubernetesVersion, TalosVersion};
 use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
@@ -8,6 +8,7 @@ use tf_provider::{Diagnostic, Diagnostics, Path, Value, path};
 use super::kubernetes_upgrade::check_kubernetes_upgrade;
 use super::public_endpoint::check_public_endpoint;
 use super::talos_upgrade::{check_talos_upgrade, incompatible};
+use crate::cloud_blocks::Setting;
 use crate::cluster::model::{ClusterModel, WorkerPool};
 use crate::ids::RegionId;
 use crate::{capabilities, cidr};
@@ -68,13 +69,8 @@ fn check_images(config: &ClusterModel, diagnostics: &mut Diagnostics) {
 /// Refuses attributes that the cloud does not support. Usually, `region_id` and thus the cloud is known only in the plan.
 pub(super) fn check_capabilities(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
     let supported = &cloud.descriptor().capabilities;
-    capabilities::check(cloud, supported.root_disks, disk_attributes(config), diagnostics);
-    capabilities::check(
-        cloud,
-        supported.root_disks,
-        [(!config.disk_kms_key_arn.is_null(), path!("disk_kms_key_arn"))],
-        diagnostics,
-    );
+    check_cloud_blocks(config, cloud, diagnostics);
+    check_pools(config, cloud, diagnostics);
     let firewall = [
         (!config.kubernetes_api_allowed_cidrs.is_null(), path!("kubernetes_api_allowed_cidrs")),
         (!config.talos_api_allowed_cidrs.is_null(), path!("talos_api_allowed_cidrs")),
@@ -88,19 +84,41 @@ pub(super) fn check_capabilities(config: &ClusterModel, cloud: ProviderType, dia
     super::groups::check_support(config, cloud, diagnostics);
     let integration = [(config.has_integration(), path!("cloud_integration"))].into_iter().chain(dependent_attributes(config));
     capabilities::check(cloud, supported.cloud_integration, integration, diagnostics);
-    capabilities::check(cloud, supported.bucket_security, super::etcd_snapshots::security_attributes(config), diagnostics);
+    let pulls = supported.cloud_integration.is_supported() && config.registry_credentials.known() == Some(&true);
+    capabilities::check(cloud, supported.registry_credentials, [(pulls, path!("registry_credentials"))], diagnostics);
+    super::etcd_snapshots::check_support(config, cloud, diagnostics);
 }
 
-/// Returns the paths of all `disk_size` and `disk_type` attributes, and whether they are set.
-fn disk_attributes(config: &ClusterModel) -> Vec<(bool, Path)> {
-    let attributes = |block: Path, size: &Value<i64>, disk_type: &Value<String>| {
-        [(!size.is_null(), block.clone().attribute("disk_size")), (!disk_type.is_null(), block.attribute("disk_type"))]
-    };
-    let control_plane = config.control_plane.known();
-    let control_plane = control_plane.map(|block| attributes(path!("control_plane"), &block.disk_size, &block.disk_type));
+/// Refuses the settings of other clouds.
+fn check_cloud_blocks(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
+    for (other, block) in config.cloud_blocks().into_iter().filter(|(other, _)| *other != cloud) {
+        let attributes =
+            block.configured().into_iter().map(|name| (true, Path::root().attribute(other.as_str()).attribute(name)));
+        capabilities::check(cloud, Support::Unsupported("Its block is for another cloud."), attributes, diagnostics);
+    }
+}
+
+/// Checks the disks and zones of the control plane and the pools.
+fn check_pools(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
+    let Descriptor { capabilities: supported, disk_types, .. } = cloud.descriptor();
+    let control_plane = config.control_plane.known().map(|it| (path!("control_plane"), &it.disk_size, &it.disk_type, &it.zones));
     let pools =
-        config.pools().map(|(index, _, pool)| attributes(path!("worker_pool").element(index), &pool.disk_size, &pool.disk_type));
-    control_plane.into_iter().chain(pools).flatten().collect()
+        config.pools().map(|(index, _, it)| (path!("worker_pool").element(index), &it.disk_size, &it.disk_type, &it.zones));
+    for (block, size, disk_type, zones) in control_plane.into_iter().chain(pools) {
+        let at = |name: &str| block.clone().attribute(name);
+        let disk = [(!size.is_null(), at("disk_size")), (!disk_type.is_null(), at("disk_type"))];
+        capabilities::check(cloud, supported.root_disks, disk, diagnostics);
+        capabilities::check(
+            cloud,
+            supported.zones,
+            [(zones.known().is_some_and(|zones| zones.len() > 1), at("zones"))],
+            diagnostics,
+        );
+        if let Some(name) = disk_type.as_str().filter(|name| !disk_types.is_empty() && !disk_types.contains(name)) {
+            let detail = format!("`{name}` is not a supported disk type on `{cloud}`. Use `{}`.", disk_types.join("` or `"));
+            diagnostics.push(Diagnostic::error("Invalid `disk_type`").detail(detail).at(at("disk_type")));
+        }
+    }
 }
 
 /// Returns all `config_patches` attributes with their paths.
@@ -153,7 +171,7 @@ pub(super) fn check_overlap(config: &ClusterModel, network: Option<&str>, diagno
 
 /// Checks all tags, including the provider's `default_tags`.
 pub(super) fn check_tags(plan: &ClusterModel, diagnostics: &mut Diagnostics) {
-    diagnostics.extend(crate::tags::check_all(&plan.tags_all).err());
+    diagnostics.extend(crate::tags::check_all(&plan.tags_all, plan.cloud()).err());
 }
 
 /// Returns whether a value changes. An unknown value may turn out to be the prior one, so it does not count yet.
@@ -172,6 +190,7 @@ pub(super) fn check_update(prior: &ClusterModel, plan: &ClusterModel, cloud: Pro
     if let (Some(before), Some(after)) = (prior.control_plane.known(), plan.control_plane.known()) {
         let machine_types = (&before.machine_type, &after.machine_type);
         check_group(cloud, &path!("control_plane"), machine_types, (&before.disk_size, &after.disk_size), &mut errors);
+        errors.extend(check_disk_type(cloud, &path!("control_plane"), &before.disk_type, &after.disk_type));
     }
     for (index, name, after) in plan.pools() {
         // Groups launch new nodes instead of changing disks, and so does a pool that had groups.
@@ -180,8 +199,19 @@ pub(super) fn check_update(prior: &ClusterModel, plan: &ClusterModel, cloud: Pro
         let machine_types = (&before.machine_type, &after.machine_type);
         let path = path!("worker_pool").element(index);
         check_group(cloud, &path, machine_types, (&before.disk_size, &after.disk_size), &mut errors);
+        errors.extend(check_disk_type(cloud, &path, &before.disk_type, &after.disk_type));
     }
     errors.into_result()
+}
+
+fn check_disk_type(cloud: ProviderType, block: &Path, before: &Value<String>, after: &Value<String>) -> Option<Diagnostic> {
+    let Support::Unsupported(reason) = cloud.descriptor().capabilities.disk_type_changes else { return None };
+    let before = before.as_str().filter(|before| after.as_str().is_some_and(|after| after != *before))?;
+    Some(
+        Diagnostic::error(format!("`disk_type` of existing nodes cannot be changed on `{cloud}`"))
+            .detail(format!("{reason} Set `disk_type = \"{before}\"`."))
+            .at(block.clone().attribute("disk_type")),
+    )
 }
 
 /// Refuses changes to the control plane or a pool that the cloud cannot make. Each pair has the prior and the planned value.
@@ -216,13 +246,15 @@ fn check_group(
 }
 
 /// Returns the attributes that need `cloud_integration`, and whether they are set.
-pub(super) fn dependent_attributes(config: &ClusterModel) -> [(bool, Path); 6] {
+pub(super) fn dependent_attributes(config: &ClusterModel) -> [(bool, Path); 7] {
+    let setting = |setting| (config.setting(setting).is_known(), config.setting_path(setting));
     [
         (config.oidc_issuer_url.is_known(), path!("oidc_issuer_url")),
-        (config.control_plane_instance_profile.is_known(), path!("control_plane_instance_profile")),
-        (config.worker_instance_profile.is_known(), path!("worker_instance_profile")),
-        (config.permissions_boundary.is_known(), path!("permissions_boundary")),
-        (config.ecr_credentials.known() == Some(&true), path!("ecr_credentials")),
+        setting(Setting::ControlPlaneIdentity),
+        setting(Setting::WorkerIdentity),
+        setting(Setting::PermissionsBoundary),
+        setting(Setting::ControllerToken),
+        (config.registry_credentials.known() == Some(&true), path!("registry_credentials")),
         (config.delete_volumes.known() == Some(&true), path!("delete_volumes")),
     ]
 }

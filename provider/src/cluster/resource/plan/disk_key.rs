@@ -1,36 +1,37 @@
-//! Checks of `disk_kms_key_arn`.
+//! Checks of the key that encrypts the root disks.
 
-use clouds::aws::arn;
-use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
+use tf_provider::{Diagnostic, Diagnostics, PlanContext};
 
+use crate::cloud_blocks::Setting;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::provider_data::ProviderData;
 
-/// Refuses a key in another region. EC2 would accept it, and then terminate the instances.
+/// Refuses a key in another region. A cloud can accept it, and then terminate the instances.
 pub(super) fn check_region(plan: &ClusterModel, errors: &mut Diagnostics) {
-    let (Some(key), Ok(region_id)) = (plan.disk_kms_key_arn.as_str(), parse_region_id(&plan.region_id)) else { return };
-    let region = &region_id.cloud_region.provider_region;
-    let has_disks = region_id.cloud_region.descriptor().capabilities.root_disks.is_supported();
-    if let Some(other) = arn::region(key).filter(|other| has_disks && other != region) {
+    let (Some(key), Ok(region_id)) = (plan.setting(Setting::DiskKey).into_known(), parse_region_id(&plan.region_id)) else {
+        return;
+    };
+    let (region, path) = (&region_id.cloud_region.provider_region, plan.setting_path(Setting::DiskKey));
+    if let Some(other) = (region_id.cloud_region.descriptor().key_region)(&key).filter(|other| other != region) {
         errors.push(
             Diagnostic::error(format!("The KMS key is in `{other}`, but the cluster is in `{region}`"))
-                .detail(format!("EBS needs a key in the region of the disk. Set `disk_kms_key_arn` to one in `{region}`."))
-                .at(path!("disk_kms_key_arn")),
+                .detail(format!("A disk needs a key in its own region. Set `{path}` to one in `{region}`."))
+                .at(path),
         );
     }
 }
 
 /// Warns that a change does not reach existing disks.
 pub(super) fn warn_about_change(cx: &PlanContext<ProviderData>, prior: &ClusterModel, plan: &ClusterModel) {
-    if prior.disk_kms_key_arn != plan.disk_kms_key_arn {
+    if prior.setting(Setting::DiskKey) != plan.setting(Setting::DiskKey) {
+        let path = plan.setting_path(Setting::DiskKey);
         cx.warn(
             Diagnostic::warning("Existing nodes keep the key of their disks")
-                .detail(
-                    "EBS cannot change the key of a disk, so `disk_kms_key_arn` applies to new nodes only. The apply replaces the \
-                     nodes of spot and autoscaling pools. To replace the others, use `node_generations`. Keep the previous \
-                     key enabled until then.",
-                )
-                .at(path!("disk_kms_key_arn")),
+                .detail(format!(
+                    "`{path}` applies to new nodes only. The apply replaces the nodes of spot and autoscaling pools. To replace \
+                     the others, use `node_generations`. Keep the previous key enabled until then."
+                ))
+                .at(path),
         );
     }
 }

@@ -1,8 +1,10 @@
 //! Checks of the bucket for etcd snapshots, and of the snapshot to restore.
 
-use clouds::Cloud;
-use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, path};
+use clouds::ProviderType;
+use tf_provider::{Diagnostic, Diagnostics, PlanContext, path};
 
+use crate::capabilities;
+use crate::cloud_blocks::Settings;
 use crate::cluster::model::ClusterModel;
 use crate::cluster::snapshots::restore;
 use crate::cluster::snapshots::restore::Restore;
@@ -10,38 +12,35 @@ use crate::cluster::snapshots::store::check_bucket;
 use crate::cluster::spec::snapshots::SnapshotSettings;
 use crate::provider_data::ProviderData;
 
-/// Returns the attributes about the owners and keys of buckets, and whether they are set.
-pub(super) fn security_attributes(config: &ClusterModel) -> [(bool, Path); 3] {
-    let (store, restore) = (config.etcd_snapshots.known(), config.restore_from.known());
-    [
-        (store.is_some_and(|block| block.kms_key_arn.is_known()), path!("etcd_snapshots", "kms_key_arn")),
-        (store.is_some_and(|block| block.expected_bucket_owner.is_known()), path!("etcd_snapshots", "expected_bucket_owner")),
-        (restore.is_some_and(|block| block.expected_bucket_owner.is_known()), path!("restore_from", "expected_bucket_owner")),
-    ]
+/// Refuses owners and keys for buckets on clouds that have none.
+pub(super) fn check_support(config: &ClusterModel, cloud: ProviderType, diagnostics: &mut Diagnostics) {
+    let store = config.etcd_snapshots.known().map(|it| (path!("etcd_snapshots", "aws"), &it.cloud_region, it.aws.configured()));
+    let restore = config.restore_from.known().map(|it| (path!("restore_from", "aws"), &it.cloud_region, it.aws.configured()));
+    for (block, _, names) in store.into_iter().chain(restore).filter(|(_, cloud_region, _)| cloud_region.is_null()) {
+        let attributes = names.into_iter().map(|name| (true, block.clone().attribute(name)));
+        capabilities::check(cloud, cloud.descriptor().capabilities.bucket_security, attributes, diagnostics);
+    }
 }
 
 /// Checks the bucket if the block has changed.
 pub(super) async fn check_store(
-    cloud: &dyn Cloud,
+    provider: &ProviderData,
     prior: Option<&ClusterModel>,
     plan: &ClusterModel,
     errors: &mut Diagnostics,
 ) -> Result<(), Diagnostics> {
     let is_unchanged = prior.is_some_and(|prior| prior.etcd_snapshots == plan.etcd_snapshots);
-    if let Some(settings) = &SnapshotSettings::parse(&plan.etcd_snapshots).filter(|_| !is_unchanged) {
-        errors.extend(check_bucket(cloud, settings).await.err());
+    if let Some(settings) = &SnapshotSettings::parse(plan).filter(|_| !is_unchanged)
+        && let Some(connection) = provider.connection_if_known(&settings.location).await?
+    {
+        errors.extend(check_bucket(&*connection.cloud, settings).await.err());
     }
     Ok(())
 }
 
 /// Checks the snapshot, and plans the config contract of its cluster. The contract stays unknown while the snapshot is.
-pub(super) async fn plan_restore(
-    cx: &PlanContext<ProviderData>,
-    cloud: &dyn Cloud,
-    plan: &mut ClusterModel,
-    errors: &mut Diagnostics,
-) {
-    match Restore::open(cloud, plan).await {
+pub(super) async fn plan_restore(cx: &PlanContext<ProviderData>, plan: &mut ClusterModel, errors: &mut Diagnostics) {
+    match Restore::open(&cx.provider_data, plan).await {
         Ok(Some(restore)) => {
             errors.extend(restore::check_plan(&restore, plan));
             if let Some(warning) = restore::unchecked_version_warning(plan) {

@@ -6,6 +6,7 @@ use clouds::{Cloud, MachineType, ProviderType};
 use tf_provider::{Diagnostic, Diagnostics, Path, PlanContext, Value, path};
 
 use super::zones::region_zones;
+use crate::cloud_blocks::Setting;
 use crate::cluster::model::{ClusterModel, parse_region_id};
 use crate::cluster::spec::groups::{DesiredGroup, GROUP_LABEL, desired_groups, node_template};
 use crate::cluster::spec::machine_config::ConfigGenerator;
@@ -55,8 +56,18 @@ pub(super) fn check_support(config: &ClusterModel, cloud: ProviderType, diagnost
         [("spot", pool.spot.is_known()), ("autoscaling", pool.autoscaling.is_known())]
             .map(|(block, is_set)| (is_set, pool_path(index).attribute(block)))
     });
-    let role = (!config.autoscaling_role_arn.is_null(), path!("autoscaling_role_arn"));
-    capabilities::check(cloud, cloud.descriptor().capabilities.groups, blocks.chain([role]), diagnostics);
+    let supported = &cloud.descriptor().capabilities;
+    capabilities::check(cloud, supported.groups, blocks, diagnostics);
+    for (index, _, pool) in config.pools().filter(|_| supported.groups.is_supported()) {
+        let Some(spot) = pool.spot.known() else { continue };
+        for (support, is_set, name) in [
+            (supported.spot_max_price, spot.max_price.is_known(), "max_price"),
+            (supported.spot_on_demand_base, spot.on_demand_base.known().is_some_and(|base| *base > 0), "on_demand_base"),
+            (supported.spot_instance_types, spot.instance_types.known().is_some_and(|types| !types.is_empty()), "instance_types"),
+        ] {
+            capabilities::check(cloud, support, [(is_set, pool_path(index).attribute("spot").attribute(name))], diagnostics);
+        }
+    }
 }
 
 /// Returns the planned groups that differ from the prior ones. Empty while a value is unknown.
@@ -99,15 +110,16 @@ pub(super) async fn check_groups(
         return Ok(());
     }
     let lacks_integration = matches!(plan.cloud_integration, Value::Null | Value::Known(false));
-    if prior.is_some_and(groups_use_managed_profile) && !plan.worker_instance_profile.is_null() {
+    if prior.is_some_and(groups_use_managed_profile) && !plan.setting(Setting::WorkerIdentity).is_null() {
+        let path = plan.setting_path(Setting::WorkerIdentity);
         errors.push(
-            Diagnostic::error("Cannot set `worker_instance_profile` while spot or autoscaling pools exist")
-                .detail(
-                    "The provider would delete the instance profile that their nodes use. First apply without `worker_instance_profile`, \
-                     and with `count` instead of the `spot` and `autoscaling` blocks. That moves the pods to On-Demand Instances. Then set \
-                     `worker_instance_profile`, and add the blocks again.",
-                )
-                .at(path!("worker_instance_profile")),
+            Diagnostic::error(format!("Cannot set `{path}` while spot or autoscaling pools exist"))
+                .detail(format!(
+                    "The provider would delete the identity that their nodes use. First apply without `{path}`, and with `count` \
+                     instead of the `spot` and `autoscaling` blocks. That moves the pods to on-demand nodes. Then set `{path}`, \
+                     and add the blocks again."
+                ))
+                .at(path),
         );
     }
     for (name, group) in &groups {
@@ -168,7 +180,7 @@ pub(super) async fn check_groups(
 
 /// Returns whether a cluster has groups whose nodes get the instance profile that the provider has created.
 fn groups_use_managed_profile(model: &ClusterModel) -> bool {
-    let has_managed_profile = model.has_integration() && model.worker_instance_profile.is_null();
+    let has_managed_profile = model.has_integration() && model.setting(Setting::WorkerIdentity).is_null();
     has_managed_profile && desired_groups(model).is_some_and(|groups| !groups.is_empty())
 }
 

@@ -1,6 +1,6 @@
 //! Plans `cloud_integration` and the attributes that depend on it.
 
-use clouds::{Cloud, CloudController};
+use clouds::{Cloud, CloudController, CredentialProvider, Support};
 use talos::config::{Component, MachineConfig};
 use talos::patch::Patch;
 use talos::secrets::SecretsBundle;
@@ -8,7 +8,9 @@ use talos::version::TalosVersion;
 use tf_provider::{Diagnostic, Diagnostics, PlanContext, Value, path};
 
 use super::config::{dependent_attributes, patch_lists};
+use crate::cloud_blocks::Setting;
 use crate::cluster::model::ClusterModel;
+use crate::cluster::spec::cloud_controller::of_cloud;
 use crate::cluster::spec::extensions::extension_names;
 use crate::cluster::spec::machine_config::{ConfigGenerator, ConfigInput, PLACEHOLDER_ZONE};
 use crate::cluster::spec::nodes::{DesiredNode, desired_nodes};
@@ -26,11 +28,16 @@ fn controller(region_id: &RegionId) -> Option<&'static CloudController> {
 /// Plans the integration of a new cluster.
 pub(super) fn plan_new(region_id: &RegionId, config: &ClusterModel, plan: &mut ClusterModel, errors: &mut Diagnostics) {
     if config.cloud_integration.is_null() {
-        plan.cloud_integration = controller(region_id).is_some().into();
+        plan.cloud_integration = match (controller(region_id), config.setting(Setting::ControllerToken)) {
+            (None, _) => false.into(),
+            (Some(_), Value::Unknown(_)) => Value::unknown(),
+            (Some(controller), token) => (controller.token_secret.is_none() || token.is_known()).into(),
+        };
     }
     plan.previous_issuer_url = Value::Null;
-    if let (true, true, Some(controller)) = (plan.has_integration(), config.ecr_credentials.is_null(), controller(region_id)) {
-        plan.ecr_credentials = default_ecr_credentials(controller, config).map_or_else(Value::unknown, Value::from);
+    if let (true, true, Some(controller)) = (plan.has_integration(), config.registry_credentials.is_null(), controller(region_id))
+    {
+        plan.registry_credentials = default_registry_credentials(controller, config).map_or_else(Value::unknown, Value::from);
     }
     plan_dependent(region_id, config, plan, errors);
 }
@@ -46,10 +53,11 @@ pub(super) fn plan_existing(
 ) {
     if prior.has_integration() {
         check_unchanged(prior, plan, errors);
+        check_identities(prior, plan, errors);
         check_credential_provider(prior, config, plan, errors);
     } else if plan.has_integration() || plan.cloud_integration.is_unknown() {
         plan.cloud_cluster_id = Value::unknown();
-        plan.oidc_provider_arn = Value::unknown();
+        plan.oidc_provider_id = Value::unknown();
         plan.oidc_documents = Value::unknown();
         plan.previous_issuer_url = Value::unknown();
         if config.oidc_issuer_url.is_null() {
@@ -76,10 +84,20 @@ fn plan_dependent(region_id: &RegionId, config: &ClusterModel, plan: &mut Cluste
         let cluster_id = plan.name.as_str().map(|name| (controller.cluster_id)(&region_id.scope(), name));
         plan.cloud_cluster_id = cluster_id.map_or_else(Value::unknown, Value::from);
         errors.extend(check_official_image(controller, config).err());
+        if controller.token_secret.is_some() && config.setting(Setting::ControllerToken).is_null() {
+            errors.push(
+                Diagnostic::error("The cloud controller manager has no API token")
+                    .detail(format!(
+                        "`cloud_integration` needs one on this cloud. Set `{}`.",
+                        config.setting_path(Setting::ControllerToken)
+                    ))
+                    .at(path!("cloud_integration")),
+            );
+        }
     } else if !plan.cloud_integration.is_unknown() {
         plan.oidc_issuer_url = config.oidc_issuer_url.clone();
-        plan.ecr_credentials = config.ecr_credentials.clone();
-        (plan.cloud_cluster_id, plan.oidc_provider_arn, plan.oidc_documents) = (Value::Null, Value::Null, Value::Null);
+        plan.registry_credentials = config.registry_credentials.clone();
+        (plan.cloud_cluster_id, plan.oidc_provider_id, plan.oidc_documents) = (Value::Null, Value::Null, Value::Null);
         // On other clouds, they are reported as unsupported.
         for (_, attribute) in dependent_attributes(config).into_iter().filter(|(is_set, _)| *is_set && controller.is_some()) {
             errors.push(
@@ -92,7 +110,8 @@ fn plan_dependent(region_id: &RegionId, config: &ClusterModel, plan: &mut Cluste
 }
 
 /// Returns whether the nodes have the credential provider, and no patch configures one. `None` if that is not known yet.
-fn default_ecr_credentials(controller: &CloudController, config: &ClusterModel) -> Option<bool> {
+fn default_registry_credentials(controller: &CloudController, config: &ClusterModel) -> Option<bool> {
+    let Some(provider) = &controller.credential_provider else { return Some(false) };
     if config.image.is_unknown() || config.schematic_id.is_unknown() || config.worker_pool.is_unknown() {
         return None;
     }
@@ -103,7 +122,7 @@ fn default_ecr_credentials(controller: &CloudController, config: &ClusterModel) 
     for (_, patches) in patch_lists(config) {
         is_configured |= crate::values::strings(patches)?.iter().any(configures);
     }
-    Some(has_official_image(config) && version.minor() >= controller.credential_provider_since && !is_configured)
+    Some(has_official_image(config) && version.minor() >= provider.since && !is_configured)
 }
 
 /// Returns whether the nodes boot an official image, with or without `extensions`.
@@ -113,42 +132,63 @@ fn has_official_image(config: &ClusterModel) -> bool {
 
 /// Refuses the credential provider for official images that do not have its program. The kubelet would not start.
 fn check_official_image(controller: &CloudController, config: &ClusterModel) -> Result<(), Diagnostic> {
+    let Some(CredentialProvider { registry, extension, since, .. }) = controller.credential_provider else { return Ok(()) };
     let has_no_extensions = extension_names(&config.extensions).is_some_and(|names| names.is_empty());
     let version = config.talos_version.as_str().and_then(|text| TalosVersion::parse(text).ok());
-    match version.filter(|version| version.minor() < controller.credential_provider_since) {
-        Some(version) if has_official_image(config) && has_no_extensions && config.ecr_credentials.known() == Some(&true) => {
-            Err(Diagnostic::error(format!("The official images of Talos {version} cannot log in to ECR"))
-                .detail("Add `siderolabs/ecr-credential-provider` to `extensions`, or remove `ecr_credentials`.")
-                .at(path!("ecr_credentials")))
+    match version.filter(|version| version.minor() < since) {
+        Some(version)
+            if has_official_image(config) && has_no_extensions && config.registry_credentials.known() == Some(&true) =>
+        {
+            Err(Diagnostic::error(format!("The official images of Talos {version} cannot log in to {registry}"))
+                .detail(format!("Add `{extension}` to `extensions`, or remove `registry_credentials`."))
+                .at(path!("registry_credentials")))
         }
         _ => Ok(()),
     }
 }
 
-/// A custom image or schematic may lack the credential provider. Unless `ecr_credentials = true` confirms that it is there, a new
-/// image disables `ecr_credentials`, and a new schematic is refused.
+/// A custom image or schematic may lack the credential provider. Unless `registry_credentials = true` confirms that it is there,
+/// a new image disables `registry_credentials`, and a new schematic is refused.
 fn check_credential_provider(prior: &ClusterModel, config: &ClusterModel, plan: &mut ClusterModel, errors: &mut Diagnostics) {
-    if prior.ecr_credentials.known() != Some(&true)
-        || config.ecr_credentials.is_unknown()
-        || config.ecr_credentials.known() == Some(&true)
+    let provider = of_cloud(prior).and_then(|controller| controller.credential_provider.as_ref());
+    let Some(CredentialProvider { registry, extension, .. }) = provider else { return };
+    if prior.registry_credentials.known() != Some(&true)
+        || config.registry_credentials.is_unknown()
+        || config.registry_credentials.known() == Some(&true)
     {
         return;
     }
     if config.image.is_known() && config.image != prior.image {
         // Only new nodes boot it.
-        plan.ecr_credentials = false.into();
-    } else if config.image.is_unknown() && config.ecr_credentials.is_null() {
-        plan.ecr_credentials = Value::unknown();
+        plan.registry_credentials = false.into();
+    } else if config.image.is_unknown() && config.registry_credentials.is_null() {
+        plan.registry_credentials = Value::unknown();
     }
     if config.schematic_id.is_known() && config.schematic_id != prior.schematic_id {
         errors.push(
-            Diagnostic::error("The new schematic may not have the credential provider for ECR")
-                .detail(
-                    "Without it, kubelets do not start after the upgrade. If the schematic has the extension `siderolabs/ecr-credential-provider`, set \
-                     `ecr_credentials = true`. Otherwise, apply `ecr_credentials = false` before you change `schematic_id`.",
-                )
+            Diagnostic::error(format!("The new schematic may not have the credential provider for {registry}"))
+                .detail(format!(
+                    "Without it, kubelets do not start after the upgrade. If the schematic has the extension `{extension}`, set \
+                     `registry_credentials = true`. Otherwise, apply `registry_credentials = false` before you change `schematic_id`."
+                ))
                 .at(path!("schematic_id")),
         );
+    }
+}
+
+/// Refuses other identities on a cloud that cannot give them to running nodes.
+fn check_identities(prior: &ClusterModel, plan: &ClusterModel, errors: &mut Diagnostics) {
+    let Some(Support::Unsupported(reason)) = prior.cloud().map(|cloud| cloud.descriptor().capabilities.late_integration) else {
+        return;
+    };
+    for setting in [Setting::ControlPlaneIdentity, Setting::WorkerIdentity] {
+        if !plan.setting(setting).is_unknown() && plan.setting(setting) != prior.setting(setting) {
+            errors.push(
+                Diagnostic::error(format!("`{}` of an existing cluster cannot be changed", prior.setting_path(setting)))
+                    .detail(format!("{reason} Restore the previous value, or create a new cluster."))
+                    .at(prior.setting_path(setting)),
+            );
+        }
     }
 }
 
@@ -178,6 +218,11 @@ fn current_configs(prior: &ClusterModel, secrets: Option<&SecretsBundle>) -> Opt
 }
 
 fn check_enabling(prior: &ClusterModel, plan: &ClusterModel, configs: &[MachineConfig]) -> Result<(), Diagnostic> {
+    if let Some(Support::Unsupported(reason)) = prior.cloud().map(|cloud| cloud.descriptor().capabilities.late_integration) {
+        return Err(Diagnostic::error("`cloud_integration` cannot be enabled on a running cluster on this cloud")
+            .detail(format!("{reason} Set `cloud_integration = false`, or create a new cluster."))
+            .at(path!("cloud_integration")));
+    }
     let refused = |cause: String| {
         Diagnostic::error("`cloud_integration` cannot be enabled yet").detail(cause).at(path!("cloud_integration"))
     };
@@ -208,11 +253,16 @@ fn enabling_warning(prior: &ClusterModel) -> Diagnostic {
     let name = prior.name.as_str().unwrap_or_default();
     let is_single = prior.control_plane.known().is_some_and(|block| block.count.known() == Some(&1));
     let outage = if is_single { " The Kubernetes API is down during each restart." } else { "" };
+    let [control_plane, worker] = [Setting::ControlPlaneIdentity, Setting::WorkerIdentity].map(|it| prior.setting_path(it));
+    let identities = if worker == tf_provider::Path::root() {
+        String::new()
+    } else {
+        format!("\n\nThe apply replaces roles that you have given the nodes. To keep them, set `{control_plane}` and `{worker}`.")
+    };
     Diagnostic::warning(format!("Cluster `{name}` gets a new issuer of service-account tokens"))
         .detail(format!(
             "The API servers restart up to three times, one at a time.{outage} Existing tokens stay valid, and no node reboots for this change. You cannot \
-             disable `cloud_integration` afterwards.\n\nIf you have attached instance profiles yourself, the apply replaces them. To keep them, set \
-             `control_plane_instance_profile` and `worker_instance_profile`."
+             disable `cloud_integration` afterwards.{identities}"
         ))
         .at(path!("cloud_integration"))
 }

@@ -75,7 +75,7 @@ async fn register(aws: &Aws, name: &str, tags: &Tags, official: &Ami, snapshot: 
     // Without a size, which then is that of the snapshot. Nodes set their own.
     let disk = EbsBlockDevice::builder()
         .snapshot_id(snapshot)
-        .volume_type(VolumeType::from(clouds::DEFAULT_DISK_TYPE))
+        .volume_type(VolumeType::from("gp3"))
         .delete_on_termination(true)
         .build();
     let client = &aws.clients().ec2;

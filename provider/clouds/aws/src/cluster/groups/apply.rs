@@ -202,11 +202,11 @@ impl Request<'_> {
             return failure.into();
         }
         let next_step = if self.spec.role.is_some() {
-            "Check that `autoscaling_role_arn` is a service-linked role of Auto Scaling in this account, and that these credentials have \
+            "Check that `aws.autoscaling_role_arn` is a service-linked role of Auto Scaling in this account, and that these credentials have \
              `iam:PassRole` for it."
         } else {
             "The account has no service-linked role for Auto Scaling. Ask an administrator to run `aws iam create-service-linked-role \
-             --aws-service-name autoscaling.amazonaws.com`, or set `autoscaling_role_arn` to an existing one."
+             --aws-service-name autoscaling.amazonaws.com`, or set `aws.autoscaling_role_arn` to an existing one."
         };
         Error::Failed {
             operation: failure.operation,

@@ -289,7 +289,7 @@ fn launch_error(object: String, cause: &str) -> Error {
         "Add other types to `instance_types` of a spot pool, choose other `zones`, or apply again later."
     } else if has(&["Client.InternalError", "InvalidKMSKey"]) {
         "If a customer managed KMS key encrypts the disks, allow the service-linked role of Auto Scaling to use it. To use another \
-         role, set `autoscaling_role_arn`."
+         role, set `aws.autoscaling_role_arn`."
     } else {
         "Auto Scaling keeps trying. Correct the cause, and apply again."
     };

@@ -15,6 +15,7 @@ use zeroize::Zeroizing;
 use super::group_tags;
 use crate::call::{Api, CONSISTENCY_TIMEOUT, Poll, random_token};
 use crate::client::Aws;
+use crate::cluster::user_data::METADATA_HOP_LIMIT;
 use crate::cluster::{images, user_data};
 use crate::inventory::FRESH;
 use crate::naming;
@@ -107,8 +108,7 @@ async fn data(
         image_id,
         root_disk,
         user_data,
-        metadata_hop_limit,
-        instance_profile,
+        identity,
         role: _,
         pool: _,
         index: _,
@@ -135,7 +135,7 @@ async fn data(
     let root_device = images::root_device(aws, image_id).await?;
     let metadata = LaunchTemplateInstanceMetadataOptionsRequest::builder()
         .http_tokens(LaunchTemplateHttpTokensState::Required)
-        .http_put_response_hop_limit((*metadata_hop_limit).into())
+        .http_put_response_hop_limit(METADATA_HOP_LIMIT)
         .http_endpoint(LaunchTemplateInstanceMetadataEndpointState::Enabled)
         .instance_metadata_tags(LaunchTemplateInstanceMetadataTagsState::Disabled)
         .build();
@@ -146,7 +146,7 @@ async fn data(
         .delete_on_termination(true)
         .build();
     let profile =
-        instance_profile.as_ref().map(|name| LaunchTemplateIamInstanceProfileSpecificationRequest::builder().name(name).build());
+        identity.as_ref().map(|name| LaunchTemplateIamInstanceProfileSpecificationRequest::builder().name(name).build());
     let hostname = profile.as_ref().map(|_| {
         let options = LaunchTemplatePrivateDnsNameOptionsRequest::builder().hostname_type(HostnameType::ResourceName);
         options.enable_resource_name_dns_a_record(true).build()
@@ -159,7 +159,7 @@ async fn data(
         let tags = if resource_type == ResourceType::Instance { &instance_tags } else { tags };
         LaunchTemplateTagSpecificationRequest::builder().resource_type(resource_type).set_tags(Some(tags::ec2(tags))).build()
     });
-    let settings = format!("{root_disk:?} {public_address} {metadata_hop_limit} {instance_profile:?} {tags:?}");
+    let settings = format!("{root_disk:?} {public_address} {identity:?} {tags:?}");
     let digest = naming::digest(&[image_id, &encoded, &settings], 32);
     let data = RequestLaunchTemplateData::builder()
         .image_id(image_id)

@@ -42,7 +42,7 @@ impl<'a> PoolGroups<'a> {
                 spot: part.spot,
                 node_template: desired.is_autoscaled.then(|| node_template(&configs, node)).transpose()?,
                 target_group_ids: ingress.map(|ingress| ingress.target_group_ids.clone()).unwrap_or_default(),
-                role: spec.autoscaling_role.clone(),
+                role: spec.group_role.clone(),
             });
         }
         Ok(groups)

@@ -1,4 +1,4 @@
-//! HTTP with TLS, proxies, timeouts and retries, for the API and for Spaces.
+//! Retries, rate limits and errors of requests, for the API and for Spaces.
 
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime};
@@ -6,16 +6,12 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use clouds::Error;
 use clouds::backoff::backoff;
-use http::{HeaderMap, HeaderValue, Request, Response, Uri, header};
-use http_body_util::{BodyExt, Full, Limited};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::proxy::Tunnel;
-use hyper_util::client::proxy::matcher::Matcher;
-use hyper_util::rt::TokioExecutor;
+use http::{HeaderMap, Request, Response, Uri};
+use http_body_util::{BodyExt, Limited};
+use reqwest::Client;
+use reqwest::redirect::Policy;
 use tokio::sync::{OnceCell, Semaphore};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout of one attempt, with its body.
@@ -28,7 +24,6 @@ const MAX_CONCURRENT: usize = 10;
 const MAX_RESPONSE_SIZE: usize = 32 << 20;
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
-type Pool<C> = OnceCell<Client<C, Full<Bytes>>>;
 
 /// Whether a request may be sent again if it is unknown whether it had an effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -102,21 +97,20 @@ pub(crate) fn endpoint(setting: &'static str, url: &str) -> Result<Uri, Error> {
         .ok_or_else(|| Error::Settings { setting, message: format!("`{url}` is not an `https://` URL.") })
 }
 
-/// Pools of connections.
-pub(crate) struct Transport {
-    plain: Pool<HttpConnector>,
-    direct: Pool<HttpsConnector<HttpConnector>>,
-    proxied: Pool<HttpsConnector<Tunnel<HttpConnector>>>,
+pub(crate) struct Sender {
+    secure: OnceCell<Client>,
+    /// For an [`endpoint`] without TLS.
+    loopback: OnceCell<Client>,
     slots: Semaphore,
 }
 
-impl Default for Transport {
+impl Default for Sender {
     fn default() -> Self {
-        Self { plain: Pool::new(), direct: Pool::new(), proxied: Pool::new(), slots: Semaphore::new(MAX_CONCURRENT) }
+        Self { secure: OnceCell::new(), loopback: OnceCell::new(), slots: Semaphore::new(MAX_CONCURRENT) }
     }
 }
 
-impl Transport {
+impl Sender {
     /// Sends a request until it gets a final response, whatever its status. The error is a message.
     pub(crate) async fn send(
         &self,
@@ -129,7 +123,7 @@ impl Transport {
             let request = request().map_err(|error| error.to_string())?;
             tracing::debug!(method = %request.method(), uri = %request.uri(), attempts, "calling DigitalOcean");
             let slot = self.slots.acquire().await;
-            let result = timeout(TIMEOUT, Box::pin(self.send_once(request))).await.unwrap_or_else(|error| Err(error.into()));
+            let result = Box::pin(self.send_once(request)).await;
             drop(slot);
             let pause = backoff(Duration::from_millis(200), attempts);
             let may_repeat = repeat == Repeat::Safe && attempts < ATTEMPTS;
@@ -146,41 +140,24 @@ impl Transport {
         }
     }
 
-    async fn send_once(&self, mut request: Request<Bytes>) -> Result<Response<Bytes>, Cause> {
-        request.headers_mut().insert(header::USER_AGENT, HeaderValue::from_static("terraform-provider-inferadb"));
-        let request = request.map(Full::new);
-        let mut connector = HttpConnector::new();
-        connector.enforce_http(false);
-        connector.set_nodelay(true);
-        connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
-        let builder = Client::builder(TokioExecutor::new());
-        let response = if request.uri().scheme_str() == Some("http") {
-            self.plain.get_or_init(|| async { builder.build(connector) }).await.request(request)
-        } else if let Some(proxy) = Matcher::from_env().intercept(request.uri()) {
-            let mut tunnel = Tunnel::new(proxy.uri().clone(), connector);
-            if let Some(credentials) = proxy.basic_auth() {
-                tunnel = tunnel.with_auth(credentials.clone());
-            }
-            self.proxied
-                .get_or_try_init(|| async { with_tls(tunnel).await.map(|tls| builder.build(tls)) })
-                .await?
-                .request(request)
-        } else {
-            self.direct
-                .get_or_try_init(|| async { with_tls(connector).await.map(|tls| builder.build(tls)) })
-                .await?
-                .request(request)
-        };
-        let (parts, body) = response.await?.into_parts();
+    async fn send_once(&self, request: Request<Bytes>) -> Result<Response<Bytes>, Cause> {
+        let has_tls = request.uri().scheme_str() != Some("http");
+        let client = if has_tls { &self.secure } else { &self.loopback }.get_or_try_init(|| client(has_tls)).await?;
+        let (parts, body) = Response::from(client.execute(request.try_into()?).await?).into_parts();
         Ok(Response::from_parts(parts, Limited::new(body, MAX_RESPONSE_SIZE).collect().await?.to_bytes()))
     }
 }
 
-/// Trusts the certificates of the operating system, or those in `SSL_CERT_FILE`.
-async fn with_tls<C>(connector: C) -> Result<HttpsConnector<C>, Cause> {
-    let provider = rustls::crypto::aws_lc_rs::default_provider();
-    let builder = tokio::task::spawn_blocking(|| HttpsConnectorBuilder::new().with_provider_and_native_roots(provider)).await??;
-    Ok(builder.https_only().enable_http1().wrap_connector(connector))
+async fn client(has_tls: bool) -> Result<Client, Cause> {
+    // reqwest needs a default. This fails only if there is one.
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+    let builder = Client::builder().user_agent("terraform-provider-inferadb").connect_timeout(CONNECT_TIMEOUT).timeout(TIMEOUT);
+    // A redirect would send user data elsewhere. Signatures include the header `host`, which HTTP/2 does not have.
+    let builder = builder.redirect(Policy::none()).http1_only();
+    // Without TLS, a proxy would see the secrets.
+    let builder = if has_tls { builder } else { builder.no_proxy().tls_certs_only([]) };
+    // It reads the certificates of the operating system.
+    Ok(tokio::task::spawn_blocking(|| builder.build()).await??)
 }
 
 /// The limit per minute sends `retry-after`, and the limit per hour `ratelimit-reset`. At most a minute, because clocks differ.

@@ -1,0 +1,22 @@
+//! DigitalOcean's cloud controller manager (digitalocean/digitalocean-cloud-controller-manager). It initializes nodes.
+
+use crate::anchor::Scope;
+use crate::integration::{CloudController, TokenSecret, without_comments};
+
+/// Its releases do not follow those of Kubernetes.
+const VERSION: &str = "v0.1.68";
+
+pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
+    name: "cloud-controller-manager-digitalocean",
+    manifest: |_| Some(without_comments(include_str!("controller.yaml")).replace("${VERSION}", VERSION)),
+    cluster_id,
+    credential_provider: None,
+    // Where the CSI driver reads it too.
+    token_secret: Some(TokenSecret { name: "digitalocean", key: "access-token" }),
+    permissions_hint: "Check that `digitalocean.controller_token` is valid and has the scope `droplet:read`.",
+};
+
+/// Returns the tag that the CSI driver gives the volumes of a cluster.
+pub fn cluster_id(scope: &Scope, name: &str) -> String {
+    format!("{}-{}-{name}", scope.environment, scope.region)
+}
