@@ -26,7 +26,7 @@ kubernetes:
 
 # The provider installs it in clusters with `cloud_integration`.
 digitalocean_cloud_controller_manager:
-  version: v0.1.68
+  preferred: v0.1.68
 
 # The provider installs it in clusters with `cloud_integration`.
 aws_cloud_controller_manager:
@@ -46,7 +46,7 @@ aws_cloud_controller_manager:
   source: kubernetes/k8s.io, the published images of provider-aws; v1.36.1 and v1.37.0 from the image list of kubermatic/kubeone
 
 gcp_cloud_controller_manager:
-  version: v35.0.0
+  preferred: v35.0.0
   source: kubernetes/cloud-provider-gcp, deploy/packages/default/manifest.yaml
 
 flux:

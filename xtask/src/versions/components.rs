@@ -175,6 +175,16 @@ pub(super) const COMPONENTS: &[Component] = &[
     component("cluster_autoscaler_chart", &[Key("flux/components/cluster-autoscaler/helmrelease.yaml", CHART_VERSION)], &[]),
     component("cluster_autoscaler", &[Key("flux/components/cluster-autoscaler/helmrelease.yaml", IMAGE_TAG)], &[]),
     component("pod_identity_webhook", &[Image("public.ecr.aws/eks/amazon-eks-pod-identity-webhook")], &[]),
+    component(
+        "digitalocean_cloud_controller_manager",
+        &[Text("provider/clouds/src/digitalocean/controller.rs", "VERSION: &str = \"{version}\"")],
+        &[],
+    ),
+    component(
+        "gcp_cloud_controller_manager",
+        &[Text("provider/clouds/src/gcp/controller.rs", "VERSION: &str = \"{version}\"")],
+        &[],
+    ),
     component("pd_csi_driver", &[Image("registry.k8s.io/cloud-provider-gcp/gcp-compute-persistent-disk-csi-driver")], &[]),
     component("digitalocean_csi_driver", &[Image("docker.io/digitalocean/do-csi-plugin")], &[]),
     component("csi_provisioner", &[Image("registry.k8s.io/sig-storage/csi-provisioner")], &[]),

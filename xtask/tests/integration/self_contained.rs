@@ -11,7 +11,12 @@ fn only_the_ci_script_names_the_folder_beside_the_clone() {
             .any(|(at, _)| !line[at + folder.len()..].starts_with(|c: char| c.is_alphanumeric() || c == '-'))
     };
     let mut places = Vec::new();
-    for file in files().into_iter().filter(|file| file != ".ci/run") {
+    // The GitOps tree has folders of this name itself.
+    let has_its_own = |file: &str| {
+        let mut parents = file.match_indices('/').map(|(at, _)| test_support::repository().join(&file[..at]));
+        parents.any(|parent| parent.join("shared").is_dir())
+    };
+    for file in files().into_iter().filter(|file| file != ".ci/run" && !has_its_own(file)) {
         places
             .extend((1..).zip(read(&file).lines()).filter(|(_, line)| names_it(line)).map(|(line, _)| format!("{file}:{line}")));
     }

@@ -79,6 +79,6 @@ fn controller_input(kubernetes_minor: u16) -> clouds::ControllerInput<'static> {
 #[test]
 fn digitalocean_has_its_cloud_controller_manager() {
     let controller = clouds::ProviderType::DigitalOcean.descriptor().cloud_controller.as_ref().unwrap();
-    let image = format!("cloud-controller-manager:{}\n", text(&versions(), "/digitalocean_cloud_controller_manager/version"));
+    let image = format!("cloud-controller-manager:{}\n", text(&versions(), "/digitalocean_cloud_controller_manager/preferred"));
     assert!((controller.manifest)(controller_input(36)).unwrap().contains(&image), "{image}");
 }
