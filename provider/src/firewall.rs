@@ -111,7 +111,11 @@ pub(crate) fn check_same_cidrs(cloud: ProviderType, kubernetes: &[String], talos
 }
 
 /// Refuses CIDR blocks for a load balancer without a public address, if the cloud would not enforce them within `network`.
-pub(crate) fn check_internal(cloud: ProviderType, network: Ipv4Net, (attribute, cidrs): &(Path, Vec<String>)) -> Result<(), Diagnostic> {
+pub(crate) fn check_internal(
+    cloud: ProviderType,
+    network: Ipv4Net,
+    (attribute, cidrs): &(Path, Vec<String>),
+) -> Result<(), Diagnostic> {
     let supported = &cloud.descriptor().capabilities;
     let has_network = cidrs.iter().any(|cidr| cidr.parse::<Ipv4Net>().is_ok_and(|cidr| cidr.contains(&network)));
     match supported.internal_firewall {

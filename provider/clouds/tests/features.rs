@@ -118,7 +118,8 @@ fn only_the_program_depends_on_a_cloud() {
     for name in ["provider", "acceptance-tests", "sandbox", "flux-inferadb"] {
         assert!(others.contains(name), "`{name}` was not checked");
     }
-    for name in ["clouds-aws", "clouds-digitalocean", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard", "google-cloud-gax"] {
+    for name in ["clouds-aws", "clouds-digitalocean", "clouds-docker", "aws-config", "aws-sdk-ec2", "bollard", "google-cloud-gax"]
+    {
         assert!(!others.contains(name), "another crate depends on `{name}`. Find it with `cargo tree --workspace -i {name}`.");
     }
 }
@@ -127,7 +128,12 @@ fn only_the_program_depends_on_a_cloud() {
 fn features_select_the_clouds_of_the_program() {
     let clouds = |arguments: &str| {
         let graph = Graph::of(&format!("-p terraform-provider-inferadb{arguments}"));
-        (!graph.sdk().is_empty(), graph.contains("clouds-digitalocean"), graph.contains("bollard"), graph.contains("google-cloud-gax"))
+        (
+            !graph.sdk().is_empty(),
+            graph.contains("clouds-digitalocean"),
+            graph.contains("bollard"),
+            graph.contains("google-cloud-gax"),
+        )
     };
     assert_eq!(clouds(""), (true, true, true, true));
     assert_eq!(clouds(" --no-default-features --features aws"), (true, false, false, false));

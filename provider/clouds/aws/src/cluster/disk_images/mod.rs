@@ -73,11 +73,8 @@ async fn register(aws: &Aws, name: &str, tags: &Tags, official: &Ami, snapshot: 
     }
     let root = official.root_device_name().unwrap_or_default();
     // Without a size, which then is that of the snapshot. Nodes set their own.
-    let disk = EbsBlockDevice::builder()
-        .snapshot_id(snapshot)
-        .volume_type(VolumeType::from("gp3"))
-        .delete_on_termination(true)
-        .build();
+    let disk =
+        EbsBlockDevice::builder().snapshot_id(snapshot).volume_type(VolumeType::from("gp3")).delete_on_termination(true).build();
     let client = &aws.clients().ec2;
     let registered = aws
         .call(Api::Ec2, "ec2:RegisterImage", object)
