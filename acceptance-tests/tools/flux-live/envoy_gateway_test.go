@@ -79,7 +79,11 @@ func (c *cluster) resolveRoute(route object) (err error) {
 	for _, rule := range route.list("spec", "rules") {
 		for _, backend := range rule.list("backendRefs") {
 			service := c.get("Service", cmp.Or(backend.text("namespace"), route.namespace()), backend.text("name"))
-			if !slices.ContainsFunc(service.list("spec", "ports"), func(port object) bool { return port["port"] == backend["port"] }) {
+			if c.settings.text("DATABASE_ROLE") == "standby" && route.name() == "health-check" {
+				if service != nil {
+					err = errors.Join(err, errors.New("a standby must fail its health check, but the route has a backend"))
+				}
+			} else if !slices.ContainsFunc(service.list("spec", "ports"), func(port object) bool { return port["port"] == backend["port"] }) {
 				err = errors.Join(err, fmt.Errorf("there is no Service %s with the port %v", backend.text("name"), backend["port"]))
 			} else {
 				err = errors.Join(err, c.needEndpoint(service))

@@ -28,6 +28,8 @@ var groupsOfCharts = map[string][]string{
 func (c *cluster) startHelm() {
 	c.installPostRenderer()
 	var attempted sync.Map
+	// One release at a time: together, their definitions make a busy API server time out.
+	var installing sync.Mutex
 	c.standIn(releaseKind, func(release object) error {
 		attempt := fmt.Sprint(release.text("metadata", "uid"), release.generation())
 		if _, done := attempted.Load(attempt); done {
@@ -49,6 +51,8 @@ func (c *cluster) startHelm() {
 		}
 		attempted.Store(attempt, true)
 		c.tasks.Go(func() {
+			installing.Lock()
+			defer installing.Unlock()
 			if err := c.setReady(release, "InstallSucceeded", "InstallFailed", c.installRelease(release, name, version, values)); err != nil {
 				c.stop(fmt.Errorf("%s failed: %w", release.id(), err))
 			}
@@ -100,7 +104,7 @@ func (c *cluster) installRelease(release object, name, version string, valuesFro
 		if release.text("spec", "install", "crds") == "Skip" {
 			return c.need("Namespace", "", namespace)
 		}
-		return errors.Join(c.need("Namespace", "", namespace), c.define(groupsOfCharts[name]...))
+		return errors.Join(c.need("Namespace", "", namespace), c.retry(release, func() error { return c.define(groupsOfCharts[name]...) }))
 	}
 	local := strings.TrimPrefix(filepath.Base(charts[0]), name+"-")
 	if strings.TrimPrefix(local, "v") != strings.TrimPrefix(version, "v") {
@@ -132,9 +136,17 @@ func (c *cluster) installRelease(release object, name, version string, valuesFro
 		write(filepath.Join(directory, "kustomization.yaml"), encode(object{"resources": []string{"rendered.yaml"}, "patches": patches, "images": images}))
 		args = append(args, "--post-renderer=kustomize", "--post-renderer-args="+directory)
 	}
-	// Retry as helm-controller does. Helm waits only a minute for definitions, which a busy machine can exceed.
-	for attempt := 1; ; attempt++ {
+	return c.retry(release, func() error {
 		_, err := c.run("helm", args...)
+		return err
+	})
+}
+
+// retry repeats an installation as helm-controller does. On a busy machine, definitions exceed the timeouts of Helm and of the
+// API server.
+func (c *cluster) retry(release object, install func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := install()
 		if err == nil || attempt == 3 || c.ctx.Err() != nil {
 			return err
 		}

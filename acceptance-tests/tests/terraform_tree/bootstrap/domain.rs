@@ -99,7 +99,9 @@ async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
     );
     fork.run(&format!("{} -c \"{backup}\"", python.display())).await.succeeds();
     let output = fork.run("flux inferadb destroy staging --confirm staging").await.succeeds();
-    let objects = fork.sandbox.inventory().await.unwrap();
+    let mut objects = fork.sandbox.inventory().await.unwrap();
+    // DigitalOcean keeps the names of the user's tags, because other objects may use them.
+    objects.retain(|object| object.name != "project:inferadb");
     let is_listed = |object: &sandbox::Object| !object.name.is_empty() && output.contains(object.name.trim_end_matches('.'));
     assert!(objects.iter().all(is_listed), "{output}\n{objects:#?}");
 }

@@ -115,7 +115,7 @@ fn bucket_like(repo: &Repo, cluster: &str, region: &str) -> String {
 fn recreates_a_removed_region_exactly() {
     let repo = tree();
     let before = files(&repo);
-    for folder in ["flux/clusters/staging-sfo1", "terraform/regions/sfo1"] {
+    for folder in ["flux/clusters/staging-sfo1", "terraform/regions/sfo1/aws"] {
         std::fs::remove_dir_all(repo.path().join(folder)).unwrap();
     }
     repo.remove("terraform/environments/staging/drill.tfvars");
