@@ -42,7 +42,7 @@ mod slow {
 
     fn nth_change(mut remaining: usize) -> impl FnMut(&Call) -> bool + Send {
         move |call| {
-            remaining = remaining.saturating_sub(usize::from(is_change(call) && call.outcome == Outcome::Ok));
+            remaining = remaining.saturating_sub(usize::from(is_change(call) && !matches!(call.outcome, Outcome::Failed(_))));
             remaining == 0
         }
     }
