@@ -24,11 +24,23 @@ resource "aws_s3_bucket_public_access_block" "this" {
   restrict_public_buckets = false
 }
 
-resource "aws_s3_bucket_policy" "this" {
+# Keeps the evidence if somebody replaces the keys.
+resource "aws_s3_bucket_versioning" "this" {
   for_each = local.buckets
 
   region = var.provider_region
   bucket = aws_s3_bucket_public_access_block.this[each.key].bucket
+
+  versioning_configuration {
+    status = "Enabled"
+  }
+}
+
+resource "aws_s3_bucket_policy" "this" {
+  for_each = local.buckets
+
+  region = var.provider_region
+  bucket = aws_s3_bucket.this[each.key].bucket
 
   policy = jsonencode({
     Version = "2012-10-17"
@@ -40,13 +52,17 @@ resource "aws_s3_bucket_policy" "this" {
       Resource  = [for path in local.paths : "${aws_s3_bucket.this[each.key].arn}/${path}"]
     }]
   })
+
+  # S3 refuses a public policy for a moment after the block is lifted, and the provider does not retry. The documents come later:
+  # they wait for the cluster, and until versioning is stable.
+  depends_on = [aws_s3_object.this]
 }
 
 resource "aws_s3_object" "this" {
   for_each = toset(var.bucket == null ? [] : local.paths)
 
   region                 = var.provider_region
-  bucket                 = aws_s3_bucket.this[var.bucket].bucket
+  bucket                 = aws_s3_bucket_versioning.this[var.bucket].bucket
   key                    = each.key
   content                = var.documents[each.key]
   content_type           = "application/json"
@@ -62,5 +78,5 @@ resource "aws_iam_openid_connect_provider" "this" {
   tags            = var.tags
 
   # Any account can take the name of a bucket that does not exist.
-  depends_on = [aws_s3_bucket_policy.this, aws_s3_object.this]
+  depends_on = [aws_s3_bucket_policy.this]
 }
