@@ -24,6 +24,20 @@ pub(crate) struct DigitalOcean {
     /// URL of Spaces. Defaults to `SPACES_ENDPOINT_URL`, then to `https://{{.Region}}.digitaloceanspaces.com`.
     #[attr(optional)]
     pub(crate) spaces_endpoint: Value<String>,
+    /// Maximum number of retries after connection errors and server errors. Defaults to `DIGITALOCEAN_HTTP_RETRY_MAX`, then to
+    /// `4`.
+    #[attr(optional)]
+    pub(crate) http_retry_max: Value<i64>,
+    /// Longest pause before a retry, in seconds. Defaults to `DIGITALOCEAN_HTTP_RETRY_WAIT_MAX`, then to `30`.
+    #[attr(optional)]
+    pub(crate) http_retry_wait_max: Value<f64>,
+    /// Shortest pause before a retry, in seconds. Defaults to `DIGITALOCEAN_HTTP_RETRY_WAIT_MIN`, then to `1`.
+    #[attr(optional)]
+    pub(crate) http_retry_wait_min: Value<f64>,
+    /// Maximum rate of requests to the API and Spaces, for each region. Defaults to `DIGITALOCEAN_REQUESTS_PER_SECOND`, then to
+    /// `0`, which means no limit.
+    #[attr(optional)]
+    pub(crate) requests_per_second: Value<f64>,
 }
 
 /// Converts the block. Returns `None` if a value is unknown.
@@ -35,5 +49,9 @@ pub(super) fn settings(block: &Value<DigitalOcean>) -> Option<DigitalOceanSettin
         spaces_secret_key: optional(&block.spaces_secret_key)?.map(Zeroizing::new),
         api_endpoint: optional(&block.api_endpoint)?,
         spaces_endpoint: optional(&block.spaces_endpoint)?,
+        http_retry_max: optional(&block.http_retry_max)?,
+        http_retry_wait_max: optional(&block.http_retry_wait_max)?,
+        http_retry_wait_min: optional(&block.http_retry_wait_min)?,
+        requests_per_second: optional(&block.requests_per_second)?,
     })
 }

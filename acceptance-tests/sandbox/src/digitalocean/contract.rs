@@ -108,7 +108,11 @@ fn allows(keyword: &str, limit: &Json, value: &Json) -> bool {
             _ => value.is_number(),
         },
         ("enum", _) => items(limit).contains(value),
-        ("required", Json::Object(fields)) => items(limit).iter().all(|name| fields.contains_key(text(name))),
+        // The document requires ports for ICMP, but the API refuses them (digitalocean/doctl#278).
+        ("required", Json::Object(fields)) => items(limit)
+            .iter()
+            .map(text)
+            .all(|name| fields.contains_key(name) || (name == "ports" && value["protocol"] == "icmp")),
         ("pattern", Json::String(string)) => Regex::new(text(limit)).is_ok_and(|pattern| pattern.is_match(string)),
         ("maxLength", Json::String(string)) => Some(string.len() as u64) <= limit.as_u64(),
         ("minItems", Json::Array(list)) => Some(list.len() as u64) >= limit.as_u64(),

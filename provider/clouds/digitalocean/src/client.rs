@@ -9,6 +9,7 @@ use tokio::sync::Mutex;
 use zeroize::Zeroizing;
 
 use crate::api::Api;
+use crate::pacing::Pacing;
 use crate::records::Records;
 use crate::requests::Sender;
 use crate::spaces::{AccessKey, Spaces};
@@ -26,6 +27,7 @@ pub(crate) struct DigitalOcean {
 
 impl DigitalOcean {
     pub(crate) fn new(region: &str, settings: DigitalOceanSettings) -> Result<Self> {
+        let sender = Arc::new(Sender::new(Pacing::new(&settings, variable)?));
         let token = settings
             .token
             .or_else(|| variable("DIGITALOCEAN_TOKEN").or_else(|| variable("DIGITALOCEAN_ACCESS_TOKEN")).map(Zeroizing::new));
@@ -42,7 +44,6 @@ impl DigitalOcean {
             return Err(Error::MissingCredentials { cloud: "DigitalOcean", message });
         };
         let cloud_region = CloudRegion { provider_type: ProviderType::DigitalOcean, provider_region: region.to_owned() };
-        let sender = Arc::new(Sender::default());
 
         let url = settings.api_endpoint.or_else(|| variable("DIGITALOCEAN_API_URL"));
         let api = Api::new(Arc::clone(&sender), url.as_deref().unwrap_or("https://api.digitalocean.com"), token)?;

@@ -16,6 +16,7 @@ mod integration;
 mod load_balancer;
 mod machines;
 mod naming;
+mod pacing;
 mod records;
 mod region;
 mod requests;

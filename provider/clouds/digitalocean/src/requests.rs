@@ -13,15 +13,17 @@ use reqwest::redirect::Policy;
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::{Instant, sleep};
 
+use crate::pacing::Pacing;
+
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout of one attempt, with its body.
 const TIMEOUT: Duration = Duration::from_mins(2);
-/// Maximum number of attempts after connection errors and server errors.
-const ATTEMPTS: u32 = 6;
 /// How long a request waits for the rate limit.
 const THROTTLE_TIMEOUT: Duration = Duration::from_mins(15);
 const MAX_CONCURRENT: usize = 10;
 const MAX_RESPONSE_SIZE: usize = 32 << 20;
+/// In the 403 of a load balancer that is still applying a change (digitalocean/openapi#1173).
+pub(crate) const BUSY: &str = "processes previous actions";
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 
@@ -66,7 +68,7 @@ impl From<Failure> for Error {
             (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
                 Self::Credentials { operation, object, message, remedy: "Check the ID and the secret of the Spaces access key." }
             }
-            (Some(403), _) => Self::Denied { operation, object, message },
+            (Some(403), _) if !message.contains(BUSY) => Self::Denied { operation, object, message },
             // The API has one code for all requests that it cannot process.
             (Some(422), _) if message.contains(" limit") => Self::Quota { operation, object, message },
             (Some(422), _) if message.contains("Size is not available") => Self::Capacity { operation, object, message },
@@ -102,39 +104,41 @@ pub(crate) struct Sender {
     /// For an [`endpoint`] without TLS.
     loopback: OnceCell<Client>,
     slots: Semaphore,
-}
-
-impl Default for Sender {
-    fn default() -> Self {
-        Self { secure: OnceCell::new(), loopback: OnceCell::new(), slots: Semaphore::new(MAX_CONCURRENT) }
-    }
+    pacing: Pacing,
 }
 
 impl Sender {
+    pub(crate) fn new(pacing: Pacing) -> Self {
+        Self { secure: OnceCell::new(), loopback: OnceCell::new(), slots: Semaphore::new(MAX_CONCURRENT), pacing }
+    }
+
     /// Sends a request until it gets a final response, whatever its status. The error is a message.
     pub(crate) async fn send(
         &self,
         repeat: Repeat,
         request: &(dyn Fn() -> http::Result<Request<Bytes>> + Sync),
     ) -> Result<Response<Bytes>, String> {
-        let (started, mut attempts) = (Instant::now(), 0);
+        let (started, mut attempts, mut retries) = (Instant::now(), 0, 0);
         loop {
             attempts += 1;
+            self.pacing.wait_for_turn().await;
             let request = request().map_err(|error| error.to_string())?;
             tracing::debug!(method = %request.method(), uri = %request.uri(), attempts, "calling DigitalOcean");
             let slot = self.slots.acquire().await;
             let result = Box::pin(self.send_once(request)).await;
             drop(slot);
-            let pause = backoff(Duration::from_millis(200), attempts);
-            let may_repeat = repeat == Repeat::Safe && attempts < ATTEMPTS;
+            let has_failed = result.as_ref().map_or(true, |response| response.status().is_server_error());
             match result {
                 Ok(response) if response.status() == 429 && started.elapsed() < THROTTLE_TIMEOUT => {
-                    let pause = pause + time_until_reset(response.headers(), SystemTime::now());
+                    let pause =
+                        backoff(Duration::from_millis(200), attempts) + time_until_reset(response.headers(), SystemTime::now());
                     tracing::info!(seconds = pause.as_secs(), "waiting for DigitalOcean's rate limit");
                     sleep(pause).await;
                 }
-                Ok(response) if response.status().is_server_error() && may_repeat => sleep(pause).await,
-                Err(_) if may_repeat => sleep(pause).await,
+                _ if has_failed && repeat == Repeat::Safe && retries < self.pacing.max_retries => {
+                    sleep(self.pacing.pause(retries)).await;
+                    retries += 1;
+                }
                 result => return result.map_err(|error| causes(&*error)),
             }
         }
@@ -189,7 +193,7 @@ mod tests {
     fn waits_as_long_as_the_headers_say() {
         let wait = |headers: &[(&str, u64)]| {
             let headers: HeaderMap =
-                headers.iter().map(|(name, value)| (name.parse().unwrap(), HeaderValue::from(*value))).collect();
+                headers.iter().map(|(name, value)| (name.parse().unwrap(), http::HeaderValue::from(*value))).collect();
             time_until_reset(&headers, SystemTime::UNIX_EPOCH + Duration::from_secs(1000)).as_secs()
         };
         assert_eq!(wait(&[("retry-after", 7), ("ratelimit-reset", 4000)]), 7);

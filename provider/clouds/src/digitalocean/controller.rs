@@ -13,7 +13,8 @@ pub(super) const CLOUD_CONTROLLER: CloudController = CloudController {
     credential_provider: None,
     // Where the CSI driver reads it too.
     token_secret: Some(TokenSecret { name: "digitalocean", key: "access-token" }),
-    permissions_hint: "Check that `digitalocean.controller_token` is valid and has the scope `droplet:read`.",
+    permissions_hint: "Check that `digitalocean.controller_token` is valid and has the scope `droplet:read`. If you have \
+                       changed it, restart the DaemonSet.",
 };
 
 /// Returns the tag that the CSI driver gives the volumes of a cluster.

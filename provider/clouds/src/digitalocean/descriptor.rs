@@ -17,8 +17,8 @@ const NO_ROOT_DISKS: Support =
 /// DigitalOcean.
 pub(crate) static DESCRIPTOR: Descriptor = Descriptor {
     provider_type: ProviderType::DigitalOcean,
-    // `region_slug` in digitalocean/openapi, without the legacy regions `ams1`, `ams2` and `sfo1`.
-    regions: &["ams3", "blr1", "fra1", "lon1", "nyc1", "nyc2", "nyc3", "sfo2", "sfo3", "sgp1", "syd1", "tor1"],
+    // `region_slug` in digitalocean/openapi, without the legacy regions `ams1`, `ams2` and `sfo1`, and with the newer `atl1`.
+    regions: &["ams3", "atl1", "blr1", "fra1", "lon1", "nyc1", "nyc2", "nyc3", "sfo2", "sfo3", "sgp1", "syd1", "tor1"],
     region_aliases: &[("sfo1", "sfo3")],
     machine_type_aliases: &[("small", "s-2vcpu-4gb"), ("medium", "s-4vcpu-8gb"), ("large", "s-8vcpu-16gb")],
     disk_types: &[],

@@ -15,4 +15,12 @@ pub struct DigitalOceanSettings {
     pub api_endpoint: Option<String>,
     /// URL of Spaces, in which `{{.Region}}` stands for the region.
     pub spaces_endpoint: Option<String>,
+    /// Maximum number of retries after connection errors and server errors.
+    pub http_retry_max: Option<i64>,
+    /// Longest pause before a retry, in seconds.
+    pub http_retry_wait_max: Option<f64>,
+    /// Shortest pause before a retry, in seconds.
+    pub http_retry_wait_min: Option<f64>,
+    /// Maximum rate of requests to the API and Spaces, for each region.
+    pub requests_per_second: Option<f64>,
 }

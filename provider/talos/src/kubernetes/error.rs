@@ -78,6 +78,11 @@ impl Error {
             let message = lines.chain(budgets).collect::<Vec<_>>().join(" ");
             return Self::Api { call, server, code: status.code, message };
         }
+        // The API has the group, but not the kind. For a missing group, it returns 404 itself.
+        if matches!(error, kube::Error::Discovery(kube::error::DiscoveryError::MissingKind(_))) {
+            let message = "it has no such kind. Correct `apiVersion` and `kind`, or install the CustomResourceDefinition";
+            return Self::Api { call, server, code: 404, message: message.to_owned() };
+        }
         let mut cause: &(dyn std::error::Error + 'static) = error;
         loop {
             if let Some(rustls::Error::InvalidCertificate(why)) = cause.downcast_ref() {
@@ -96,6 +101,13 @@ impl Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_unknown_kind_is_not_an_outage() {
+        let missing = kube::Error::Discovery(kube::error::DiscoveryError::MissingKind("Widget".to_owned()));
+        let error = Error::from_kube("find the API of Widget a".to_owned(), "https://api", &missing);
+        assert!(!error.is_transient() && error.to_string().contains("no such kind"), "{error}");
+    }
 
     #[test]
     fn shows_only_the_failed_checks_of_readyz() {

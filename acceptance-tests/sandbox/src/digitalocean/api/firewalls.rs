@@ -29,9 +29,22 @@ fn build(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     }
     let mut firewall = json!({ "tags": [], "droplet_ids": null, "inbound_rules": [], "outbound_rules": [] });
     merge(&mut firewall, body);
+    for direction in ["inbound_rules", "outbound_rules"] {
+        firewall[direction].as_array_mut().into_iter().flatten().try_for_each(store_ports)?;
+    }
     merge(&mut firewall, &json!({ "id": id, "status": "waiting" }));
     state.complete_later("firewall", id.to_owned(), json!({ "status": "succeeded" }));
     Ok(firewall)
+}
+
+/// Responses have `0` for all ports, which requests must not (digitalocean/api-v2#171). ICMP takes none (digitalocean/doctl#278).
+fn store_ports(rule: &mut Json) -> Result<(), Refusal> {
+    let ports = text(&rule["ports"]);
+    require(ports != "0" && ports.is_empty() == (rule["protocol"] == "icmp"), "You must specify a positive value for ports.")?;
+    if matches!(ports, "" | "all") {
+        rule["ports"] = "0".into();
+    }
+    Ok(())
 }
 
 pub(super) fn allows_outbound(state: &State, droplet: &Json, port: (&str, u16)) -> bool {

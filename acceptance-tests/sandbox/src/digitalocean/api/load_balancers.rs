@@ -26,7 +26,10 @@ pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
 pub(super) fn update(state: &mut State, id: &str, body: &Json) -> Result<Json, Refusal> {
     let mut balancer = build(state, body)?;
     let existing = state.get_mut(KIND, id)?;
-    require(existing["status"] == "active", "Load Balancer can't be updated while it processes previous actions")?;
+    // digitalocean/openapi#1173.
+    if existing["status"] != "active" {
+        return Err(Refusal::new(403, "forbidden", "Load Balancer can't be updated while it processes previous actions"));
+    }
     merge(&mut balancer, &json!({ "id": id, "ip": existing["ip"] }));
     existing.clone_from(&balancer);
     state.complete_later(KIND, id.to_owned(), json!({ "status": "active" }));

@@ -73,7 +73,8 @@ pub(super) fn execute(bucket: &mut Bucket, request: &Request<'_>, page_size: usi
 }
 
 fn get(content: &Bytes, request: &Request<'_>) -> Reply {
-    if !["", &etag(content)].contains(&request.header("if-match")) {
+    // Spaces refuses quotes here, at least for writes (slatedb/slatedb#1818).
+    if !["", etag(content).trim_matches('"')].contains(&request.header("if-match")) {
         return refuse(412, "PreconditionFailed");
     }
     let Some(range) = request.header("range").strip_prefix("bytes=") else { return Ok(with_etag(content.clone(), content)) };

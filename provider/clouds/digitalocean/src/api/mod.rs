@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use self::types::{Caches, Resource, Size};
-use crate::requests::{self, Failure, Repeat, Sender, if_exists};
+use crate::requests::{self, BUSY, Failure, Repeat, Sender, if_exists};
 
 /// Maximum age for reads that may use the cache. Enough for one refresh of a large state.
 pub(crate) const CACHED: Duration = Duration::from_secs(5);
@@ -85,9 +85,16 @@ impl Api {
         Err(Failure { operation, object, status: Some(response.status().as_u16()), code: text("id"), message: text("message") })
     }
 
-    /// Makes a change that can be repeated.
+    /// Makes a change that can be repeated. Retries while a load balancer is busy.
     pub(crate) async fn change(&self, operation: &'static str, method: Method, path: &str, body: Option<&Json>) -> Called<Json> {
-        self.send(operation, method, path, body.map(Json::to_string).unwrap_or_default().into(), Repeat::Safe).await
+        let body = Bytes::from(body.map(Json::to_string).unwrap_or_default());
+        let mut poll = Poll::new(CHANGE_TIMEOUT, LONGEST_PAUSE);
+        loop {
+            match self.send(operation, method.clone(), path, body.clone(), Repeat::Safe).await {
+                Err(failure) if failure.message.contains(BUSY) && poll.pause().await => {}
+                result => return result,
+            }
+        }
     }
 
     /// Returns the object under a key of the response.

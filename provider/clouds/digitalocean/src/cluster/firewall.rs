@@ -15,7 +15,8 @@ use crate::load_balancer::Balancer;
 use crate::{naming, tags};
 
 const PROTOCOLS: [&str; 3] = ["tcp", "udp", "icmp"];
-const ALL_PORTS: &str = "0";
+/// The API returns `0` for it, but refuses that in requests (digitalocean/api-v2#171).
+const ALL_PORTS: &str = "all";
 const TALOS_API_PORT: &str = "50000";
 const ADDRESSES: &str = "addresses";
 
@@ -33,7 +34,7 @@ type Permissions = BTreeSet<Permission>;
 fn permission(protocol: &str, ports: &str, kind: &str, peer: &str) -> Permission {
     // A single address and its CIDR block mean the same.
     let suffix = if kind == ADDRESSES && peer.parse::<std::net::Ipv4Addr>().is_ok() { "/32" } else { "" };
-    let ports = if ["", "all"].contains(&ports) { ALL_PORTS } else { ports };
+    let ports = if ["", "0"].contains(&ports) { ALL_PORTS } else { ports };
     Permission { protocol: protocol.to_owned(), ports: ports.to_owned(), kind: kind.to_owned(), peer: format!("{peer}{suffix}") }
 }
 
@@ -57,7 +58,10 @@ fn to_rules(permissions: &Permissions, direction: &str) -> Vec<Json> {
     }
     rules
         .into_iter()
-        .map(|((protocol, ports), peers)| json!({ "protocol": protocol, "ports": ports, direction: peers }))
+        .map(|((protocol, ports), peers)| match protocol.as_str() {
+            "icmp" => json!({ "protocol": protocol, direction: peers }),
+            _ => json!({ "protocol": protocol, "ports": ports, direction: peers }),
+        })
         .collect()
 }
 

@@ -145,7 +145,7 @@ impl Upload for MultipartUpload {
 struct RangeDownload {
     bucket: Space,
     key: String,
-    /// Keeps the parts of two versions from being mixed.
+    /// Keeps the parts of two versions from being mixed. Not with `If-Match`, which Spaces can misread (slatedb/slatedb#1818).
     etag: String,
     size: u64,
     offset: u64,
@@ -162,8 +162,12 @@ impl Download for RangeDownload {
             return Ok(None);
         }
         let end = self.size.min(self.offset + PART_SIZE as u64);
-        let request = self.bucket.object("spaces:GetObject", Method::GET, &self.key).header("if-match", &self.etag);
+        let request = self.bucket.object("spaces:GetObject", Method::GET, &self.key);
         let response = request.header("range", &format!("bytes={}-{}", self.offset, end - 1)).send().await?;
+        if header(&response, "etag") != self.etag {
+            let message = "it has changed during the download. Apply again".to_owned();
+            return Err(Error::Failed { operation: "spaces:GetObject", object: format!("object `{}`", self.key), message });
+        }
         self.offset = end;
         Ok(Some(response.into_body()))
     }

@@ -82,7 +82,7 @@ impl Request<'_> {
 
     /// Retries while a bucket is being created or deleted, as digitalocean/terraform-provider-digitalocean does.
     pub(crate) async fn send(&self) -> Result<Response<Bytes>, Failure> {
-        let mut poll = Poll::new(Duration::from_mins(2), Duration::from_secs(5));
+        let mut poll = Poll::new(Duration::from_mins(5), Duration::from_secs(5));
         // Callers have seen the bucket in the list.
         let is_early = |code: &str| {
             code == "OperationAborted" || (code == "NoSuchBucket" && ![Method::HEAD, Method::DELETE].contains(&self.method))

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clouds::digitalocean::DigitalOceanSettings;
 use clouds::{Error, ResourceKind};
-use sandbox::ledger::{Matcher, Outcome};
+use sandbox::ledger::{Fault, Injection, Matcher, Outcome};
 use serde_json::{Value as Json, json};
 
 use crate::fixture::{Run, assert_complete, destroy, list, settings, start};
@@ -66,4 +66,25 @@ async fn wrong_credentials_make_nothing_look_deleted() {
     assert_refused(DigitalOceanSettings { spaces_secret_key: wrong(), ..settings(&sandbox) }).await;
     sandbox.put_bucket(&format!("inferadb-{}", region.anchor_id), true);
     assert_refused(settings(&sandbox)).await;
+}
+
+#[tokio::test]
+async fn waits_for_a_busy_load_balancer() {
+    let sandbox = start().await;
+    Run::new(&sandbox).region().await.unwrap();
+    let update = Matcher::action("PUT /v2/load_balancers/{lb_id}");
+    let message = "Load Balancer can't be updated while it processes previous actions".to_owned();
+    sandbox.ledger().inject(update.clone(), Injection::Fault(Fault::Refuse { code: "forbidden".to_owned(), message }), Some(1));
+    Run { cidrs: Vec::new(), ..Run::new(&sandbox) }.region().await.unwrap();
+    assert_eq!(sandbox.ledger().count(&update), 2);
+}
+
+#[tokio::test]
+async fn retries_server_errors_as_often_as_configured() {
+    let sandbox = start().await;
+    sandbox.ledger().inject(Matcher::any(), Injection::Fault(Fault::ServerError), None);
+    let cloud =
+        clouds_digitalocean::connect("nyc1", DigitalOceanSettings { http_retry_max: Some(2), ..settings(&sandbox) }).unwrap();
+    assert!(cloud.account().await.is_err());
+    assert_eq!(sandbox.ledger().count(&Matcher::any()), 3);
 }

@@ -28,6 +28,8 @@ pub(crate) fn settings(sandbox: &Sandbox) -> DigitalOceanSettings {
         spaces_secret_key: env.remove("SPACES_SECRET_ACCESS_KEY").map(Into::into),
         api_endpoint: env.remove("DIGITALOCEAN_API_URL"),
         spaces_endpoint: env.remove("SPACES_ENDPOINT_URL"),
+        http_retry_wait_min: Some(0.1),
+        ..DigitalOceanSettings::default()
     }
 }
 

@@ -53,7 +53,8 @@ async fn reports_and_reverts_out_of_band_changes() {
     let sandbox = start().await;
     let (region, cluster, _) = Run::new(&sandbox).apply().await.unwrap();
     let mut firewall = list(&sandbox, "firewalls")[0].take();
-    firewall["inbound_rules"][0]["sources"]["addresses"] = json!(["0.0.0.0/0"]);
+    firewall["inbound_rules"] = json!([{ "protocol": "tcp", "ports": "all", "sources": { "addresses": ["0.0.0.0/0"] } }]);
+    firewall["outbound_rules"] = json!([]);
     sandbox.call("PUT", &format!("/v2/firewalls/{}", firewall["id"].as_str().unwrap()), &firewall).unwrap();
     for mut balancer in list(&sandbox, "load_balancers").as_array().unwrap().clone() {
         balancer["firewall"]["allow"].as_array_mut().unwrap().push("ip:203.0.113.7".into());

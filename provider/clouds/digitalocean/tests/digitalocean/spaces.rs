@@ -41,6 +41,10 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
         read.extend_from_slice(&part);
     }
     assert!(read == content);
+    bucket.put(&keys[1], b"old", None).await.unwrap();
+    let mut download = bucket.download(&keys[1]).await.unwrap();
+    bucket.put(&keys[1], b"new", None).await.unwrap();
+    assert!(matches!(download.next().await, Err(Error::Failed { .. })));
 
     bucket.delete(&keys).await.unwrap();
     assert!(matches!(bucket.download(&keys[0]).await, Err(Error::NotFound { .. })));
