@@ -139,6 +139,15 @@ includedPermissions:
   - dns.resourceRecordSets.delete
   - dns.resourceRecordSets.list
   - dns.resourceRecordSets.update
+  - iam.googleapis.com/workloadIdentityPoolProviders.create
+  - iam.googleapis.com/workloadIdentityPoolProviders.get
+  - iam.googleapis.com/workloadIdentityPoolProviders.undelete
+  - iam.googleapis.com/workloadIdentityPoolProviders.update
+  - iam.googleapis.com/workloadIdentityPools.create
+  - iam.googleapis.com/workloadIdentityPools.delete
+  - iam.googleapis.com/workloadIdentityPools.get
+  - iam.googleapis.com/workloadIdentityPools.undelete
+  - iam.googleapis.com/workloadIdentityPools.update
   - iam.roles.create
   - iam.roles.delete
   - iam.roles.get
@@ -148,15 +157,6 @@ includedPermissions:
   - iam.serviceAccounts.create
   - iam.serviceAccounts.delete
   - iam.serviceAccounts.list
-  - iam.workloadIdentityPoolProviders.create
-  - iam.workloadIdentityPoolProviders.get
-  - iam.workloadIdentityPoolProviders.undelete
-  - iam.workloadIdentityPoolProviders.update
-  - iam.workloadIdentityPools.create
-  - iam.workloadIdentityPools.delete
-  - iam.workloadIdentityPools.get
-  - iam.workloadIdentityPools.undelete
-  - iam.workloadIdentityPools.update
   - resourcemanager.projects.get
   - resourcemanager.projects.getIamPolicy
   - resourcemanager.projects.setIamPolicy

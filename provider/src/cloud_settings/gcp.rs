@@ -24,6 +24,12 @@ pub(crate) struct Gcp {
     /// Email address of a service account to act as. Defaults to `GOOGLE_IMPERSONATE_SERVICE_ACCOUNT`.
     #[attr(optional)]
     pub(crate) impersonate_service_account: Value<String>,
+    /// Whether requests use the quota of `billing_project`. Defaults to `USER_PROJECT_OVERRIDE`, then to `false`.
+    #[attr(optional)]
+    pub(crate) user_project_override: Value<bool>,
+    /// Quota project for `user_project_override`. Defaults to `GOOGLE_BILLING_PROJECT`, then to `project`.
+    #[attr(optional)]
+    pub(crate) billing_project: Value<String>,
     /// URL of Compute Engine. Defaults to `GOOGLE_COMPUTE_CUSTOM_ENDPOINT`, then to
     /// `https://compute.googleapis.com/compute/v1/`.
     #[attr(optional)]
@@ -58,6 +64,8 @@ pub(super) fn settings(block: &Value<Gcp>) -> Option<GcpSettings> {
         credentials: optional(&block.credentials)?.map(Zeroizing::new),
         access_token: optional(&block.access_token)?.map(Zeroizing::new),
         impersonate_service_account: optional(&block.impersonate_service_account)?,
+        user_project_override: optional(&block.user_project_override)?,
+        billing_project: optional(&block.billing_project)?,
         compute_custom_endpoint: optional(&block.compute_custom_endpoint)?,
         storage_custom_endpoint: optional(&block.storage_custom_endpoint)?,
         dns_custom_endpoint: optional(&block.dns_custom_endpoint)?,

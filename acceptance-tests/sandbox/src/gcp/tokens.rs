@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::state::{State, scope_of};
-use super::wire::{Outcome, PROJECT_NUMBER, Refusal, Request, require};
+use super::wire::{Outcome, PROJECT_NUMBER, Refusal, Request, check_project, require};
 use crate::form_encoding::pairs;
 use crate::json::{items, text};
 
@@ -19,6 +19,10 @@ pub(super) const REFRESH_TOKEN: &str = "sandbox-refresh-token";
 const FEDERATED_TOKEN: &str = "ya29.d.sandbox";
 
 pub(super) fn check(request: &Request) -> Outcome<()> {
+    // The caller must be allowed to use the quota project (TFG, `user_project_override`).
+    if request.headers.contains_key("x-goog-user-project") {
+        check_project(request.header("x-goog-user-project"))?;
+    }
     match request.header("authorization").strip_prefix("Bearer ") {
         Some(ACCESS_TOKEN) => Ok(()),
         Some(FEDERATED_TOKEN) => Err(Refusal::new(403, "forbidden", "The caller does not have permission")),

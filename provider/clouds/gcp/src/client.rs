@@ -43,7 +43,7 @@ impl Gcp {
             let message = "set it or `GOOGLE_PROJECT` to the ID of a project, such as `my-project-123`".to_owned();
             Error::Settings { setting: "project", message }
         })?;
-        let credentials = credentials::find(settings)?;
+        let credentials = credentials::with_quota_project(credentials::find(settings)?, settings, &project)?;
         let http = reqwest::Client::builder()
             .user_agent(concat!("terraform-provider-inferadb/", env!("CARGO_PKG_VERSION")))
             .connect_timeout(Duration::from_secs(10))

@@ -41,6 +41,22 @@ pub(crate) fn find(settings: &GcpSettings) -> Result<Credentials> {
     builder.build().map_err(|error| invalid("impersonate_service_account", error))
 }
 
+/// Applies `user_project_override`. Without it, `billing_project` has no effect, as in `hashicorp/google`.
+pub(crate) fn with_quota_project(source: Credentials, settings: &GcpSettings, project: &str) -> Result<Credentials> {
+    let from_variable = || match variable(&["USER_PROJECT_OVERRIDE"]).unwrap_or_default().to_lowercase().as_str() {
+        "1" | "t" | "true" => Ok(true),
+        "" | "0" | "f" | "false" => Ok(false),
+        _ => Err(invalid("user_project_override", "set `USER_PROJECT_OVERRIDE` to `true` or `false`")),
+    };
+    if !settings.user_project_override.map_or_else(from_variable, Ok)? {
+        return Ok(source);
+    }
+    let billing = settings.billing_project.clone().or_else(|| variable(&["GOOGLE_BILLING_PROJECT"]));
+    let project = HeaderValue::from_str(billing.as_deref().unwrap_or(project))
+        .map_err(|_| invalid("billing_project", "it must be the ID of a project"))?;
+    Ok(QuotaProject { source, project }.into())
+}
+
 fn invalid(setting: &'static str, message: impl Display) -> Error {
     Error::Settings { setting, message: message.to_string() }
 }
@@ -82,6 +98,27 @@ impl CredentialsProvider for AccessToken {
 
     async fn universe_domain(&self) -> Option<String> {
         None
+    }
+}
+
+/// Replaces the quota project of any kind of credentials.
+#[derive(Debug)]
+struct QuotaProject {
+    source: Credentials,
+    project: HeaderValue,
+}
+
+impl CredentialsProvider for QuotaProject {
+    async fn headers(&self, extensions: Extensions) -> std::result::Result<CacheableResource<HeaderMap>, CredentialsError> {
+        let mut headers = self.source.headers(extensions).await?;
+        if let CacheableResource::New { data, .. } = &mut headers {
+            data.insert("x-goog-user-project", self.project.clone());
+        }
+        Ok(headers)
+    }
+
+    async fn universe_domain(&self) -> Option<String> {
+        self.source.universe_domain().await
     }
 }
 

@@ -13,6 +13,10 @@ pub struct GcpSettings {
     pub access_token: Option<Zeroizing<String>>,
     /// Email address of a service account to act as.
     pub impersonate_service_account: Option<String>,
+    /// Whether requests name the project whose quota they use.
+    pub user_project_override: Option<bool>,
+    /// That project, if it is not `project`.
+    pub billing_project: Option<String>,
     /// URL of Compute Engine.
     pub compute_custom_endpoint: Option<String>,
     /// URL of Cloud Storage.

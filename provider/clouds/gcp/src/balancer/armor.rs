@@ -29,6 +29,7 @@ fn rule(priority: i32, action: &str, ranges: &[String]) -> SecurityPolicyRule {
     SecurityPolicyRule::new().set_priority(priority).set_action(action).set_match(matcher).set_preview(false)
 }
 
+/// TCP proxies take `deny` without a status (`gcloud compute security-policies rules create`).
 fn default_rule() -> SecurityPolicyRule {
     rule(i32::MAX, "deny", &["*".to_owned()])
 }

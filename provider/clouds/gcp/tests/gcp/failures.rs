@@ -79,6 +79,20 @@ async fn a_token_takes_precedence_over_credentials() {
 }
 
 #[tokio::test]
+async fn sends_the_billing_project_only_with_the_override() {
+    let sandbox = start().await;
+    for (overrides, project, is_denied) in [(false, Some("foreign"), false), (true, None, false), (true, Some("foreign"), true)] {
+        let (user_project_override, billing_project) = (Some(overrides), project.map(str::to_owned));
+        let configured = GcpSettings { user_project_override, billing_project, ..settings(&sandbox) };
+        let cloud = clouds_gcp::connect("us-east4", &configured).unwrap();
+        // Compute Engine has a client of its own.
+        for error in [cloud.account().await.err(), cloud.zones().await.err()] {
+            assert_eq!(error.map(|error| matches!(error, Error::Denied { .. })), is_denied.then_some(true));
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_cluster_that_failed_without_access_to_iam_can_be_destroyed() {
     for action in ["projects.getIamPolicy", "workloadIdentityPools.get"] {
         let sandbox = start().await;

@@ -22,6 +22,10 @@ fn permission(call: &Call) -> Option<String> {
         other => other,
     };
     let kind = if kind == "providers" { "workloadIdentityPoolProviders" } else { kind };
+    // As in `roles/iam.workloadIdentityPoolAdmin`.
+    if kind.starts_with("workloadIdentityPool") {
+        return Some(format!("iam.googleapis.com/{kind}.{verb}"));
+    }
     Some(format!("{}.{kind}.{verb}", call.service.trim_start_matches("cloud")))
 }
 
