@@ -134,9 +134,14 @@ locals {
     for name, pool in var.worker_pools : name => try(length(pool.zones), length(var.region.zones))
     if var.region.provider_type == "gcp" && pool.autoscaling != null
   }
+  # Shortened like `group_name` in provider/clouds/gcp/src/groups/apply.rs.
+  group_prefixes = {
+    for name, full in { for name in keys(var.worker_pools) : name => "${var.environment}-${var.region.name}-${var.cluster_name}-${name}" } :
+    name => length(full) <= 55 ? full : "${substr(full, 0, 46)}-${substr(sha256(full), 0, 8)}"
+  }
   autoscaling_groups = [
     for name, zones in local.autoscaled_zones : {
-      name    = "${var.environment}-${var.region.name}-${var.cluster_name}-${name}--"
+      name    = "${local.group_prefixes[name]}--"
       minSize = ceil(var.worker_pools[name].autoscaling.min / zones)
       maxSize = max(1, ceil(var.worker_pools[name].autoscaling.min / zones), floor(var.worker_pools[name].autoscaling.max / zones))
     }

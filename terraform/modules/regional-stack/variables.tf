@@ -17,6 +17,15 @@ variable "region" {
     aws_region            = optional(string)
     backup_replica_region = optional(string)
   })
+
+  # The provider would change other IDs (provider/clouds/src/gcp/naming.rs), but the GitOps tree uses them as they are.
+  validation {
+    condition = var.region.provider_type != "gcp" || alltrue([
+      can(regex("^[a-z].{0,31}$", "${var.environment}-${var.region.name}-${var.cluster_name}")),
+      !startswith("${var.environment}-", "gcp-"),
+    ])
+    error_message = "On Google Cloud, `ENVIRONMENT-REGION-CLUSTER_NAME` must have at most 32 characters, and start with a letter but not with `gcp-`. Otherwise, the autoscaler finds no groups, and a destroy no volumes. Choose other names."
+  }
 }
 
 variable "cluster_name" {

@@ -154,3 +154,17 @@ run "refuses_a_client_without_a_prefix_length" {
   }
   expect_failures = [var.allowed_client_cidrs]
 }
+
+run "refuses_an_id_that_is_too_long_for_google_cloud" {
+  command = plan
+  variables {
+    cluster_name = "twenty-three-characters"
+    region = {
+      name            = "sfo1"
+      provider_type   = "gcp"
+      provider_region = "us-west1"
+      zones           = ["us-west1-a", "us-west1-b", "us-west1-c"]
+    }
+  }
+  expect_failures = [var.region]
+}
