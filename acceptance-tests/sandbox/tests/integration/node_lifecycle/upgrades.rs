@@ -72,11 +72,18 @@ async fn the_machine_service_upgrades_and_reboots() {
     assert!(unknown.message.starts_with("error validating installer image"), "{}", unknown.message);
 
     assert_eq!(cluster.upgrade(&installer("v1.12.0")).await.code, "OK");
-    cluster.is(10, "stage: upgrading").await;
     assert_eq!(cluster.version_after_reboot().await, "v1.12.0");
     assert_eq!(cluster.schematic().await.as_deref(), Some(SCHEMATIC));
     // Before v1.13, there is no other API.
     assert_eq!(cluster.pull(&installer("v1.13.9")).await.code, "Unimplemented");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_reports_the_upgrade_while_its_installer_runs() {
+    let cluster = running_node(177, "v1.12.0").await;
+    cluster.ledger.inject(Matcher::node("install"), Injection::Delay(Duration::from_hours(1)), Some(1));
+    assert_eq!(cluster.upgrade(&installer("v1.13.9")).await.code, "OK");
+    cluster.is(10, "stage: upgrading").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
