@@ -36,7 +36,7 @@ jobs:
     environment: drill
     permissions:
       contents: read
-      id-token: write # to log in to staging's AWS account. Every step of the job can use it
+      id-token: write # to log in to staging's accounts. Every step of the job can use it
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -60,15 +60,33 @@ jobs:
           role-to-assume: ${{ vars.AWS_ROLE_ARN }}
           role-duration-seconds: 14400
           aws-region: us-east-1
+      - if: vars.GCP_IDENTITY_PROVIDER != ''
+        uses: google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093 # v3.0.0
+        with:
+          workload_identity_provider: ${{ vars.GCP_IDENTITY_PROVIDER }}
+          service_account: ${{ vars.GCP_SERVICE_ACCOUNT }}
       # It fails while the region of another drill exists, which the last step must not delete.
       - id: check
         run: flux-inferadb drill --dry-run
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
+          DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
+          SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}
+          SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}
+          TF_VAR_digitalocean_controller_token: ${{ secrets.DIGITALOCEAN_CONTROLLER_TOKEN }}
       - run: flux-inferadb drill --yes | tee >(sed 's/^/    /' >>"$GITHUB_STEP_SUMMARY")
         shell: bash # with pipefail
         timeout-minutes: 170 # leaves time to clean up
         env:
           GIT_PASSWORD: ${{ secrets.GIT_PASSWORD }}
+          DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
+          SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}
+          SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}
+          TF_VAR_digitalocean_controller_token: ${{ secrets.DIGITALOCEAN_CONTROLLER_TOKEN }}
       - if: (failure() || cancelled()) && steps.check.outcome == 'success'
         run: flux-inferadb drill --clean-up --yes
+        env:
+          DIGITALOCEAN_TOKEN: ${{ secrets.DIGITALOCEAN_TOKEN }}
+          SPACES_ACCESS_KEY_ID: ${{ secrets.SPACES_ACCESS_KEY_ID }}
+          SPACES_SECRET_ACCESS_KEY: ${{ secrets.SPACES_SECRET_ACCESS_KEY }}
+          TF_VAR_digitalocean_controller_token: ${{ secrets.DIGITALOCEAN_CONTROLLER_TOKEN }}

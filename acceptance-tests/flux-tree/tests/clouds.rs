@@ -72,6 +72,16 @@ fn without_zones_replicas_spread_over_nodes_and_one_is_drained_at_a_time() {
     }
 }
 
+#[test]
+#[ignore = "needs flux-oracle"]
+fn only_clouds_with_spot_nodes_alert_on_their_absence() {
+    let objects = objects_on_other_clouds();
+    for Moved { cluster, cloud, .. } in MOVED {
+        let rules = find(&objects, cluster, "PrometheusRule", "cost").to_string();
+        assert_eq!(rules.contains("SpotFallbackOverBudget"), cloud == "gcp", "{cluster}");
+    }
+}
+
 /// They reach the metadata service. `flux-network` shows that no other pod does.
 #[test]
 #[ignore = "needs flux-oracle"]

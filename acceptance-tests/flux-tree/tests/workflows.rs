@@ -132,3 +132,15 @@ fn the_drill_cleans_up_only_after_its_own_checks() {
     let condition = step("flux-inferadb drill --clean-up --yes")["if"].as_str().unwrap();
     assert!(condition.ends_with(&format!("&& steps.{id}.outcome == 'success'")), "{condition}");
 }
+
+/// Terraform needs the credentials of all regions, also to clean up.
+#[test]
+fn every_command_of_the_drill_can_use_digitalocean() {
+    let mut commands = steps();
+    commands.retain(|(_, step)| step["run"].as_str().is_some_and(|run| run.starts_with("flux-inferadb drill")));
+    assert!(!commands.is_empty());
+    for name in ["DIGITALOCEAN_TOKEN", "SPACES_ACCESS_KEY_ID", "SPACES_SECRET_ACCESS_KEY", "TF_VAR_digitalocean_controller_token"]
+    {
+        assert!(commands.iter().all(|(_, step)| step["env"][name].is_string()), "{name}");
+    }
+}

@@ -71,6 +71,9 @@ async fn production_on_aws_and_google(kind: Kind) {
     let cluster = of_type(&sfo1, "inferadb_cluster").next().unwrap();
     assert!(cluster["values"]["nodes"].as_object().unwrap().values().all(|node| node["public_ip"].is_null()));
     assert_eq!(of_type(&sfo1, "google_compute_instance").count(), 2);
+    // Replication sends Tailscale's packets from pods, whose MTU leaves room for VXLAN and WireGuard.
+    let networks = tree.sandbox.gcp().call("GET", "global/networks", &Json::Null).unwrap();
+    assert!(networks["items"][0]["mtu"].as_u64().unwrap() >= 1340 + 50 + 95, "{networks}");
     let router = json!("module.gcp_tailscale.google_compute_instance.this");
     assert!(cluster["depends_on"].as_array().unwrap().contains(&router), "the cluster does not wait for the routers");
     tree.plan(PRODUCTION, &[]).await.is_empty_plan();

@@ -346,7 +346,7 @@ variable "digitalocean_controller_token" {
   sensitive   = true
 
   validation {
-    condition     = var.digitalocean_controller_token != null || !contains(local.clouds, "digitalocean")
+    condition     = (var.digitalocean_controller_token != null && var.digitalocean_controller_token != "") || !contains(local.clouds, "digitalocean")
     error_message = "A region is on DigitalOcean. Set `TF_VAR_digitalocean_controller_token` in your shell, as docs/choosing-clouds.md describes."
   }
 }

@@ -120,5 +120,13 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
     fork.init("production", "--admin-cidrs 127.0.0.0/8 --digitalocean-team 00000000-0000-4000-8000-000000000000").await;
     refuses(bootstrap, "Set `TF_VAR_digitalocean_controller_token`").await;
     refuses(&format!("TF_VAR_digitalocean_controller_token=a {bootstrap}"), "but production is in 00000000-").await;
+
+    // The cluster on AWS can stay private.
+    let variables = async || fork.run("cat terraform/environments/production/generated.auto.tfvars").await.output;
+    assert!(variables().await.contains("public_endpoint"));
+    fork.run("flux inferadb init production --no-public-endpoint").await.succeeds();
+    let private = variables().await;
+    assert!(private.contains("talos_api_allowed_cidrs") && !private.contains("public_endpoint"), "{private}");
+    refuses("flux inferadb init production --no-tailscale", "nobody can reach private APIs").await;
     assert_eq!(fork.sandbox.inventory().await.unwrap().len(), 0);
 }

@@ -16,7 +16,7 @@ pub(super) fn block(json: &Json) -> Option<IpNet> {
 pub(super) fn network(network: &mut Json) -> Outcome<()> {
     // Without the field, the request is for a legacy network (Disc).
     require(network["autoCreateSubnetworks"] == false, "The sandbox has only networks in custom mode.")?;
-    set_defaults(network, &json!({ "routingConfig": { "routingMode": "REGIONAL" } }));
+    set_defaults(network, &json!({ "mtu": 1460, "routingConfig": { "routingMode": "REGIONAL" } }));
     Ok(())
 }
 

@@ -11,6 +11,10 @@ use crate::client::Gcp;
 use crate::compute::Location::{Global, Region};
 use crate::compute::{FRESH, Kind, change, drift, is_like, path_of};
 
+/// Cilium's VXLAN and WireGuard take 145 bytes. With Google's default of 1460, a pod would have to fragment Tailscale's packets
+/// of 1340 bytes (tailscale/tailscale#16820).
+const MTU: i32 = 1500;
+
 fn nat_name(network: &NetworkRecord) -> String {
     format!("{}-nat", network.name)
 }
@@ -43,7 +47,7 @@ pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
     let (compute, record) = (&cloud.compute, &region.record.network);
     // Without the field, Google would create a legacy network.
     let network = Network::new().set_name(&record.name).set_description(region.owner()).set_auto_create_subnetworks(false);
-    compute.ensure(&Global, &network).await?;
+    compute.ensure(&Global, &network.set_mtu(MTU)).await?;
     for subnet in subnets(cloud, region) {
         compute.ensure(&Region, &subnet).await?;
     }

@@ -258,7 +258,7 @@ impl Environment {
         let (pools, volumes, gateways) = (self.pools(values, cloud), self.volumes(values)?, self.nat_gateways());
         let instances: f64 = pools.iter().map(Pool::size).sum();
         let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
-        let has_public_endpoint = values.get("admin_cidrs").is_array() || self.variable("public_endpoint") == true;
+        let has_public_endpoint = values.has_public_endpoint() || self.variable("public_endpoint") == true;
         let public_balancers = if has_public_endpoint { 2.0 } else { 1.0 };
         Ok(match cloud {
             "gcp" => vec![

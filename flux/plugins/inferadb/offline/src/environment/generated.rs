@@ -125,7 +125,7 @@ impl Environment {
             ("size", value("size")),
             ("bucket_prefix", json!(bucket_prefix(values))),
             ("costs", json!({ "monthly_limit": self.variable("costs")["monthly_limit"], "emails": [value("email")] })),
-            ("public_endpoint", json!(admins.is_array().then_some(true))),
+            ("public_endpoint", json!(values.has_public_endpoint().then_some(true))),
             ("kubernetes_api_allowed_cidrs", admins.clone()),
             ("talos_api_allowed_cidrs", admins),
             ("etcd_snapshots", json!(values.text("etcd_snapshot_bucket").map(|bucket| json!({ "bucket": bucket })))),

@@ -131,6 +131,13 @@ pub static SETTINGS: &[Setting] = &[
         "CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet",
     )
     .required_on("digitalocean"),
+    optional(
+        "public_endpoint",
+        "public_endpoint",
+        Format::Flag,
+        "false",
+        "Whether `admin_cidrs` also gives the APIs of private regions public addresses. Defaults to `true`",
+    ),
     optional("tailscale", "tailscale", Format::Flag, "false", "Whether each region has subnet routers. Defaults to `true`"),
     optional(
         "bucket_prefix",
@@ -279,10 +286,17 @@ impl Values {
             format!("`{}` is missing. Run `flux inferadb init {name}` to set it.", setting.key)
         } else if self.get("tailscale") == false && self.get("admin_cidrs").is_null() {
             "without Tailscale, nobody can reach the clusters. Set `admin_cidrs` to your own addresses.".to_owned()
+        } else if self.get("tailscale") == false && !self.has_public_endpoint() {
+            "without Tailscale, nobody can reach private APIs. Keep Tailscale, or set `public_endpoint` to `true`.".to_owned()
         } else {
             return Ok(());
         };
         Err(Error::Usage(format!("{file}: {problem}")).into())
+    }
+
+    /// Returns whether the APIs of private regions have public addresses.
+    pub(super) fn has_public_endpoint(&self) -> bool {
+        self.get("admin_cidrs").is_array() && self.get("public_endpoint") != false
     }
 
     /// Returns whether the regions have Tailscale's subnet routers.

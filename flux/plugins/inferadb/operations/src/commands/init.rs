@@ -77,6 +77,9 @@ pub struct InitArgs {
     /// CIDR blocks allowed to reach the Kubernetes and Talos APIs from the internet
     #[arg(long, value_name = "CIDR", value_delimiter = ',')]
     admin_cidrs: Vec<String>,
+    /// Keep the APIs on AWS and Google Cloud private, so that `--admin-cidrs` only opens those on DigitalOcean
+    #[arg(long)]
+    no_public_endpoint: bool,
     /// Create no Tailscale subnet routers. Needs `--admin-cidrs`
     #[arg(long)]
     no_tailscale: bool,
@@ -156,6 +159,7 @@ impl InitArgs {
             ("domain", json!(self.domain)),
             ("size", json!(self.size)),
             ("admin_cidrs", list(&self.admin_cidrs)),
+            ("public_endpoint", json!(self.no_public_endpoint.then_some(false))),
             ("tailscale", json!(self.no_tailscale.then_some(false))),
         ];
         values.into_iter().filter(|(_, value)| !value.is_null())

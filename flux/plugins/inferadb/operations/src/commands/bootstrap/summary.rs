@@ -30,6 +30,8 @@ pub(super) struct Summary {
     /// The costs of the whole environment in US dollars, by item.
     monthly_costs: Vec<Cost>,
     unpriced_machine_types: Vec<String>,
+    #[serde(skip)]
+    monthly_limit: Option<f64>,
 }
 
 #[derive(Serialize)]
@@ -73,6 +75,7 @@ impl Summary {
                 .map(|it| Cost { item: it.name.replace('`', ""), quantity: it.quantity, dollars: it.monthly() })
                 .collect(),
             unpriced_machine_types: estimate.map(|estimate| estimate.unpriced).unwrap_or_default(),
+            monthly_limit: deployment.environment.size(&deployment.values).monthly_limit,
         })
     }
 
@@ -134,12 +137,24 @@ impl Report for Summary {
             for (dollars, item) in lines.chain((!small.is_empty()).then_some(rest)) {
                 let _ = writeln!(text, "  {:>6}  {item}", format!("${dollars}"));
             }
+            text.extend(self.monthly_limit.and_then(|limit| budget_warning(&self.environment, total, limit)));
         }
         for name in &self.unpriced_machine_types {
             let _ = writeln!(text, "This excludes the nodes of type {name}. Add its price to terraform/prices.yaml.");
         }
         text
     }
+}
+
+/// The committed budgets fit the committed regions, on AWS.
+fn budget_warning(environment: &str, total: f64, limit: f64) -> Option<String> {
+    (total > limit * 0.8).then(|| {
+        format!(
+            "The budget of ${limit} alerts at 80%. Raise `monthly_limit` in terraform.tfvars above {}, and run \
+             `flux inferadb init {environment}`.\n",
+            (total * 1.25).ceil()
+        )
+    })
 }
 
 /// What the command has done.
@@ -158,5 +173,16 @@ impl Outcome {
 impl Report for Outcome {
     fn text(&self) -> String {
         self.smoke.iter().map(Report::text).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::budget_warning;
+
+    #[test]
+    fn warns_if_the_expected_costs_would_trigger_the_budget() {
+        assert_eq!(budget_warning("staging", 879.0, 1100.0), None);
+        assert!(budget_warning("staging", 900.0, 1100.0).unwrap().contains("above 1125,"));
     }
 }

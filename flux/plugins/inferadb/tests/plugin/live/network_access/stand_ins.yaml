@@ -14,7 +14,7 @@ aws-node-termination-handler:
     ports: { liveness-probe: 8080, http-metrics: 9092 }
 cluster-autoscaler:
   cluster-autoscaler:
-    labels: { app.kubernetes.io/name: aws-cluster-autoscaler }
+    labels: { app.kubernetes.io/name: aws-cluster-autoscaler, app.kubernetes.io/instance: cluster-autoscaler }
 external-secrets:
   external-secrets:
     labels: { app.kubernetes.io/name: external-secrets }
