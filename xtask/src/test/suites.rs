@@ -81,7 +81,7 @@ pub(super) const SUITES: &[Suite] = &[
     suite("flux-full", Runner::Nextest("{live} & {server_side}"), 2, &["etcd", "kube-apiserver"]),
     suite("bootstrap", Runner::Nextest("{live} & {bootstrap}"), 10, CONTROL_PLANE),
     suite("drain", Runner::Nextest("{live} - package(flux-inferadb)"), 1, &["etcd", "kube-apiserver"]),
-    suite("flux-live", Runner::FluxLive, 10, CONTROL_PLANE),
+    suite("flux-live", Runner::FluxLive, 20, CONTROL_PLANE),
     suite("flux-operations", Runner::Nextest("{live} & binary(operations)"), 2, &["etcd", "kube-apiserver"]),
     suite("flux-network", Runner::Nextest("{live} & package(flux-inferadb)"), 1, &["network-oracle"]),
     suite("flux-policies", Runner::Go(POLICY_TESTS), 2, &["etcd", "kube-apiserver", "kyverno", "flux-policies"]),

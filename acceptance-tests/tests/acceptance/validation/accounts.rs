@@ -113,7 +113,7 @@ async fn refuses_regions_of_another_environment(kind: Kind) {
     workspace.write("backup.tf", backup).unwrap();
     let plan = workspace.plan().await.unwrap().fails().says(&["`region_id` refers to environment `other`", "alias"]);
     assert!(!plan.report().contains("It was created in"), "{}", plan.report());
-    let import = workspace.run(&["import", "-no-color", "inferadb_region.nyc1", "other/nyc1"]).await.unwrap();
+    let import = workspace.run(&["import", "-no-color", "inferadb_region.nyc1", "other/aws/us-east-1/nyc1"]).await.unwrap();
     let output = import.stderr.split_whitespace().collect::<Vec<_>>().join(" ").replace("│ ", "");
     assert!(output.contains("The import ID refers to environment `other`"), "{output}");
     world.assert_unchanged_since(0);
