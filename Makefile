@@ -10,8 +10,10 @@ unexport TF_CLI_CONFIG_FILE
 XTASK = $(if $(shell command -v cargo),cargo xtask,$(error cargo is missing from PATH. Install Rust: https://rustup.rs))
 BUILD := cargo build --locked --workspace
 CLOUD := digitalocean
-# Without the AWS SDK, which takes most of the time and memory.
-BUILD_ONE_CLOUD := $(BUILD) --no-default-features --features terraform-provider-inferadb/$(CLOUD)
+# Only AWS needs its SDK, which takes most of the time and memory. It shares its build with the tests.
+ONE_CLOUD := --profile quickstart --no-default-features --features terraform-provider-inferadb/$(CLOUD)
+BUILD_FOR_CLOUD = $(if $(filter aws,$(CLOUD)),$(XTASK) preflight && $(BUILD),$(BUILD) $(ONE_CLOUD))
+BUILT_FOR_CLOUD := target/$(if $(filter aws,$(CLOUD)),debug,quickstart)
 TOOLS := PATH="$(CURDIR)/.build/bin:$$PATH"
 # `make flux` downloads schemas and charts into .build/schemas.
 PLUGIN := $(TOOLS) INFERADB_SCHEMA_DIR=$(or $(INFERADB_SCHEMA_DIR),.build/schemas) cargo run --quiet --locked --package flux-inferadb --
@@ -25,12 +27,13 @@ install: ## Install the Flux plugin and the provider, from a release if there is
 	@scripts/install.sh
 
 quickstart: ## Create a cluster in a simulated cloud and destroy it again (KEEP=1 keeps it, CLOUD=aws or gcp)
-	@$(XTASK) preflight --sandbox $(CLOUD)
-	@$(if $(filter aws,$(CLOUD)),$(BUILD),$(BUILD_ONE_CLOUD)) --bin terraform-provider-inferadb --bin quickstart
-	@KEEP='$(KEEP)' target/debug/quickstart --cloud $(CLOUD)
+	@scripts/check-sandbox-tools.sh '$(CLOUD)'
+	@$(BUILD_FOR_CLOUD) --bin terraform-provider-inferadb --bin quickstart
+	@KEEP='$(KEEP)' $(BUILT_FOR_CLOUD)/quickstart --cloud $(CLOUD)
 
 sandbox: ## Run the simulated clouds until Ctrl-C, for your own Terraform
-	@$(XTASK) preflight --sandbox aws
+	@scripts/check-sandbox-tools.sh aws
+	@$(XTASK) preflight
 	@$(BUILD) --bin terraform-provider-inferadb --bin sandbox
 	@target/debug/sandbox
 
@@ -44,9 +47,9 @@ test-all: ## Also test every kill point, OpenTofu throughout, and flux/ with rea
 	@$(XTASK) test --all $(TEST)
 
 test-cloud: ## Test a region's life cycle in a real account, which costs money (CLOUD=aws, gcp or digitalocean)
-	@$(XTASK) preflight --sandbox $(CLOUD)
-	@$(if $(filter aws,$(CLOUD)),$(BUILD),$(BUILD_ONE_CLOUD)) --bin terraform-provider-inferadb --bin test-cloud
-	@target/debug/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)
+	@scripts/check-sandbox-tools.sh '$(CLOUD)'
+	@$(BUILD_FOR_CLOUD) --bin terraform-provider-inferadb --bin test-cloud
+	@$(BUILT_FOR_CLOUD)/test-cloud --cloud $(CLOUD) --account '$(ACCOUNT)' --folder .test-cloud/$(CLOUD)
 
 test-database: ## Test backup, restore and failover on real FoundationDB servers (TEST=restore, RECORD=1)
 	@$(XTASK) test --database $(TEST)

@@ -35,7 +35,7 @@ enum Task {
     /// Build and validate all clusters in flux/
     Flux,
     /// Check that this machine has the programs and the memory to compile the provider
-    Preflight(preflight::Args),
+    Preflight,
     /// Change the version of a component in versions.yaml and wherever it is used
     SetVersion(versions::Args),
     /// Build, package and publish the provider and the Flux plugin
@@ -54,7 +54,7 @@ fn run(task: Task) -> anyhow::Result<()> {
         Task::Fmt => format::run(&sh),
         Task::Docs => docs::run(&sh),
         Task::Flux => flux::run(&sh),
-        Task::Preflight(args) => preflight::run(&sh, &args),
+        Task::Preflight => preflight::run(&sh),
         Task::SetVersion(args) => versions::run(&sh, args),
         Task::Release(args) => release::run(&sh, args),
     }

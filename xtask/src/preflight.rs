@@ -1,35 +1,19 @@
 //! Checks the machine before a long build. Without enough memory, the compiler is killed after minutes, and does not say why.
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use sysinfo::System;
 use xshell::Shell;
 
-use crate::tools::{Toolbox, find, require};
+use crate::tools::require;
 use crate::workspace::built;
 
 const GB: u64 = 1_000_000_000;
 /// The compiler's peak for `aws-sdk-ec2` is 7.3 GB.
 const NEEDED: u64 = 8 * GB;
 
-#[derive(clap::Args)]
-pub(crate) struct Args {
-    /// Also check what the sandbox of this cloud needs
-    #[arg(long, value_name = "CLOUD", value_parser = ["aws", "digitalocean", "gcp"])]
-    sandbox: Option<String>,
-}
-
-pub(crate) fn run(sh: &Shell, args: &Args) -> Result<()> {
-    let cloud = args.sandbox.as_deref();
-    require(sh, if cloud == Some("aws") { &["cc", "python3"] } else { &["cc"] })?;
-    if cloud.is_some() {
-        let is_installed = ["terraform", "tofu"].iter().any(|name| find(sh, name).is_some());
-        ensure!(
-            is_installed || sh.var_os("TF_BIN").is_some() || Toolbox::new(sh).program("tofu").exists(),
-            "neither terraform nor tofu is on PATH. Install one: https://developer.hashicorp.com/terraform/install or \
-             https://opentofu.org/docs/intro/install/"
-        );
-    }
-    if cloud.is_none_or(|cloud| cloud == "aws") { memory(sh) } else { Ok(()) }
+pub(crate) fn run(sh: &Shell) -> Result<()> {
+    require(sh, &["cc"])?;
+    memory(sh)
 }
 
 /// Fails if the AWS SDK has to be compiled and cannot fit. Warns if it fits only after other programs are closed.
