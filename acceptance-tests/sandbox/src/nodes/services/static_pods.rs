@@ -13,6 +13,9 @@ use crate::nodes::state::{Node, State};
 /// clients wait between two checks, so that they see it.
 const NOTICEABLE: Duration = Duration::from_secs(3);
 
+/// How long a crashed container exists at least. A client needs two calls to read its log, also on a busy machine.
+const MIN_LIFETIME: Duration = Duration::from_millis(700);
+
 /// Runs the static pods of a control-plane node.
 pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64) {
     let (state, timing) = (&runtime.state, runtime.timing);
@@ -46,7 +49,7 @@ pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64) {
                 }
                 change(&|node| node.replace_static_pods(&missing));
             }
-            () = sleep(if changes { NOTICEABLE } else { timing.crash }), if crashes => {
+            () = sleep(if changes { NOTICEABLE } else { timing.crash.max(MIN_LIFETIME) }), if crashes => {
                 let has_api = has_api(&state.read());
                 change(&|node| node.restart_crashed_pods(has_api));
             }
