@@ -1,0 +1,1 @@
+//! Gets the programs and files that the quickstart and the tests use.
