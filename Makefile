@@ -102,10 +102,10 @@ objects:
 	$(PLUGIN) build $(RENDER) > .build/objects.yaml
 
 scan: objects ## Scan the repository and the images in flux/ for vulnerabilities; needs Trivy
-	scripts/scan.sh .build/objects.yaml
+	xtask/scripts/scan.sh .build/objects.yaml
 
 images: objects ## Check that the images in flux/ exist for amd64 and arm64; needs skopeo and jq
-	scripts/check-architectures.sh .build/objects.yaml
+	xtask/scripts/check-architectures.sh .build/objects.yaml
 
 clean: ## Delete build results and downloads in this directory
 	rm -rf target .build

@@ -117,7 +117,7 @@ valkey:
 
 kyverno:
   preferred: v1.19.1
-  source: kyverno/kyverno v1.19.1; acceptance-tests/tools/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
+  source: kyverno/kyverno v1.19.1; acceptance-tests/live/kyverno/go.mod builds its CLI. Its chart requires Kubernetes 1.25 or later
 
 kyverno_chart:
   # renovate: datasource=docker depName=ghcr.io/kyverno/charts/kyverno
@@ -355,7 +355,7 @@ opentofu:
 
 kwok:
   preferred: v0.8.0
-  source: acceptance-tests/tools/flux-live/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
+  source: acceptance-tests/live/flux/go.mod builds it, with source-controller and kustomize-controller of the preferred Flux
 
 moto:
   preferred: 5.2.5

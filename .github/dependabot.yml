@@ -7,7 +7,7 @@ updates:
     groups:
       crates: { update-types: [minor, patch] }
   - package-ecosystem: gomod
-    directories: [/acceptance-tests/tools/*]
+    directories: [/acceptance-tests/live/*, /acceptance-tests/oracles/*, /acceptance-tests/tools/*]
     schedule: { interval: weekly }
     groups:
       tools: { update-types: [minor, patch] }
@@ -20,7 +20,7 @@ updates:
       - dependency-name: github.com/rancher/local-path-provisioner
       - dependency-name: tailscale.com
   - package-ecosystem: npm
-    directory: /load-tests
+    directory: /acceptance-tests/load
     schedule: { interval: weekly }
   - package-ecosystem: pip
     directory: /acceptance-tests/sandbox/moto

@@ -19,7 +19,7 @@ jobs:
         with:
           terraform_version: 1.11.4
           terraform_wrapper: false
-      - run: scripts/install-foundationdb.sh "$RUNNER_TEMP" >>"$GITHUB_PATH"
+      - run: xtask/scripts/install-foundationdb.sh "$RUNNER_TEMP" >>"$GITHUB_PATH"
       - run: sudo apt-get update && sudo apt-get install --yes bind9-dnsutils bubblewrap dnsmasq-base ncat
       - run: sudo --preserve-env env "PATH=$PATH" make test-database # Ubuntu restricts user namespaces
       - if: always() # the cache is saved without root

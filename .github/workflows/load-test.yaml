@@ -1,4 +1,4 @@
-# Puts load on staging, and saves the result with pictures of the dashboards: load-tests/README.md
+# Puts load on staging, and saves the result with pictures of the dashboards: acceptance-tests/load/README.md
 name: Load test
 on:
   workflow_dispatch:
@@ -20,13 +20,13 @@ jobs:
         with:
           persist-credentials: false
       - uses: grafana/setup-k6-action@ffe7d7290dfa715e48c2ccc924d068444c94bde2 # v1.1.0
-      - run: scripts/load-test.sh "$TEST"
+      - run: acceptance-tests/load/run.sh "$TEST"
         env:
           TEST: ${{ inputs.test }}
           BASE_URL: ${{ vars.BASE_URL }}
           K6_INSECURE_SKIP_TLS_VERIFY: "true" # Let's Encrypt's staging CA
       - if: ${{ !cancelled() }}
-        run: printenv CONTENT >"$KUBECONFIG" && scripts/screenshots.sh .build/load-tests
+        run: printenv CONTENT >"$KUBECONFIG" && acceptance-tests/load/screenshots.sh .build/load-tests
         env:
           CONTENT: ${{ secrets.KUBECONFIG }}
           KUBECONFIG: ${{ runner.temp }}/kubeconfig

@@ -186,6 +186,6 @@ mod tests {
             .chain(cluster.blocks.keys().map(String::as_str))
             .collect();
         let missing: Vec<&&str> = settable.iter().filter(|name| !section.contains(&format!("`{name}`"))).collect();
-        assert!(missing.is_empty(), "templates/resources/cluster.md.tmpl does not mention {missing:?}");
+        assert!(missing.is_empty(), "provider/templates/resources/cluster.md.tmpl does not mention {missing:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Generates the provider's pages from its schema, `templates/` and `examples/`, and runs the tests that generate all other
+//! Generates the provider's pages from its schema, `provider/templates` and `examples/`, and runs the tests that generate all other
 //! pages.
 
 use std::collections::BTreeMap;
@@ -64,7 +64,7 @@ fn generate(sh: &Shell) -> Result<BTreeMap<PathBuf, String>> {
     sh.write_file(format!("{SCRATCH}/schema.json"), terraform(sh, "configuration", &["providers", "schema", "-json"])?)?;
 
     let folder = format!("{SCRATCH}/pages");
-    tfplugindocs(sh, &["generate", "--rendered-provider-name", "InferaDB", "--rendered-website-dir", &folder])?;
+    tfplugindocs(sh, &["generate", "--rendered-provider-name", "InferaDB", "--website-source-dir=provider/templates", "--rendered-website-dir", &folder])?;
     Ok(read_pages(sh, Path::new(&folder))?.into_iter().map(|(path, page)| (path, format::wrap_markdown(&page))).collect())
 }
 

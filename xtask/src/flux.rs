@@ -45,7 +45,7 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
 pub(crate) fn validate(sh: &Shell, schemas: Option<&Path>) -> Result<()> {
     validate_clusters(sh, schemas, &sh.current_dir(), &[])?;
     validate_clusters(sh, schemas, clouds::copy().path(), &clouds::clusters())
-        .context("the tree is invalid for the clusters on other clouds in test-support/src/clouds.rs")
+        .context("the tree is invalid for the clusters on other clouds in acceptance-tests/support/src/clouds.rs")
 }
 
 fn validate_clusters(sh: &Shell, schemas: Option<&Path>, repository: &Path, clusters: &[&str]) -> Result<()> {

@@ -1,4 +1,4 @@
-//! `scripts/check-architectures.sh`, with a fake skopeo.
+//! `xtask/scripts/check-architectures.sh`, with a fake skopeo.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -22,7 +22,7 @@ fn check(objects: &str) -> Vec<String> {
     fs::write(folder.path().join("skopeo"), SKOPEO).unwrap();
     fs::set_permissions(folder.path().join("skopeo"), fs::Permissions::from_mode(0o755)).unwrap();
     let path = format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap());
-    let mut script = Command::new(repository().join("scripts/check-architectures.sh"));
+    let mut script = Command::new(repository().join("xtask/scripts/check-architectures.sh"));
     let output = script.arg("objects").current_dir(&folder).env("PATH", path).output().unwrap();
     let text = String::from_utf8(output.stderr).unwrap();
     let errors: Vec<_> = text.lines().filter_map(|line| line.strip_prefix("error: ")).map(str::to_owned).collect();

@@ -125,7 +125,7 @@ fn kustomizations_use_the_paths_and_source_of_their_cluster() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn traffic_between_pods_is_encrypted() {
-    let manifest = read("talos/patches/common/cilium.yaml");
+    let manifest = read("terraform/talos/patches/common/cilium.yaml");
     for setting in [r#"enable-wireguard: "true""#, r#"routing-mode: "tunnel""#] {
         assert!(manifest.contains(setting), "{setting}");
     }
@@ -134,15 +134,15 @@ fn traffic_between_pods_is_encrypted() {
         assert_eq!(values["encryption"], serde_json::json!({ "enabled": true, "type": "wireguard" }), "{}", built.cluster);
         assert!(values["MTU"].is_null(), "Cilium subtracts the overhead from the interface's MTU");
     }
-    let has_firewall = files("talos/patches").values().any(|patch| patch.contains("NetworkDefaultActionConfig"));
+    let has_firewall = files("terraform/talos/patches").values().any(|patch| patch.contains("NetworkDefaultActionConfig"));
     assert!(!has_firewall, "allow UDP port 51871 between nodes in Talos' firewall, and check that here");
 }
 
 #[test]
 fn flux_manages_cilium_with_the_values_from_bootstrap() {
     let release = yaml("flux/infrastructure/base/controllers/cilium/helmrelease.yaml");
-    assert_eq!(release["spec"]["values"], yaml("talos/cilium-values.yaml"));
+    assert_eq!(release["spec"]["values"], yaml("terraform/talos/cilium-values.yaml"));
     let namespace_and_name = (&release["metadata"]["namespace"], &release["spec"]["releaseName"]);
     assert_eq!(namespace_and_name, (&Json::from("kube-system"), &Json::from("cilium")));
-    assert!(read("talos/patches/common/cilium.yaml").contains("namespace: kube-system\n"));
+    assert!(read("terraform/talos/patches/common/cilium.yaml").contains("namespace: kube-system\n"));
 }

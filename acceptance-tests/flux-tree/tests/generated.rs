@@ -1,4 +1,4 @@
-//! Generates Grafana's dashboards from `observability/dashboards`, and the error budgets and k6's thresholds from `slos`.
+//! Generates Grafana's dashboards from `flux/observability/dashboards`, and the error budgets and k6's thresholds from `slos`.
 //! `make docs` writes them.
 
 use std::fmt::Write as _;
@@ -54,7 +54,7 @@ fn dashboard(name: &str, source: &Json) -> Json {
     let cluster = json!({ "name": "cluster", "type": "query", "datasource": metrics(), "query": "label_values(up, cluster)", "refresh": 2 });
     let variables = if source.to_string().contains("$cluster") { vec![cluster] } else { Vec::new() };
     json!({
-        "uid": name, "title": source["title"], "description": format!("Generated from observability/dashboards/{name}.yaml."),
+        "uid": name, "title": source["title"], "description": format!("Generated from flux/observability/dashboards/{name}.yaml."),
         "schemaVersion": 41, "editable": false, "graphTooltip": 1, "refresh": "1m", "timezone": "utc", "tags": ["inferadb"],
         "time": { "from": "now-3h", "to": "now" },
         "links": [{ "type": "dashboards", "tags": ["inferadb"], "includeVars": true, "keepTime": true }],
@@ -65,7 +65,7 @@ fn dashboard(name: &str, source: &Json) -> Json {
 
 #[test]
 fn each_dashboard_is_up_to_date() {
-    let (folder, sources) = ("flux/infrastructure/base/observability/grafana", sources("observability/dashboards"));
+    let (folder, sources) = ("flux/infrastructure/base/observability/grafana", sources("flux/observability/dashboards"));
     for (name, source) in &sources {
         let (mut dashboard, file) = (dashboard(name, source), format!("dashboards/{name}.json"));
         dashboard.sort_all_objects();
@@ -84,7 +84,7 @@ fn budget(slo: &Json) -> f64 {
 #[test]
 fn page_of_slos_is_up_to_date() {
     let mut table = format!("| SLO | good events | objective | budget of 30 days | alert | pages |\n|{}\n", " --- |".repeat(6));
-    for (service, source) in sources("slos") {
+    for (service, source) in sources("flux/observability/slos") {
         for slo in list(&source["spec"]["slos"]) {
             let [name, events, alert] =
                 [&slo["name"], &slo["description"], &slo["alerting"]["name"]].map(|it| it.as_str().unwrap());
@@ -101,9 +101,9 @@ fn page_of_slos_is_up_to_date() {
 #[test]
 fn file_of_thresholds_is_up_to_date() {
     let bucket = Regex::new(r#"le="(\d+)"#).unwrap();
-    let mut text = "// Generated from slos/ by `make docs`. Do not edit.\nexport const thresholds = {\n".to_owned();
+    let mut text = "// Generated from flux/observability/slos/ by `make docs`. Do not edit.\nexport const thresholds = {\n".to_owned();
     // Clients do not reach the database.
-    for (service, source) in sources("slos").into_iter().filter(|(service, _)| service != "foundationdb") {
+    for (service, source) in sources("flux/observability/slos").into_iter().filter(|(service, _)| service != "foundationdb") {
         let threshold = |slo: &Json| match bucket.captures(slo["sli"]["events"]["errorQuery"].as_str().unwrap()) {
             Some(limit) => format!("{service}_duration: [\"p({})<={}\"]", slo["objective"], &limit[1]),
             None => format!("{service}_errors: [\"rate<={}\"]", budget(slo)),
@@ -111,5 +111,5 @@ fn file_of_thresholds_is_up_to_date() {
         let thresholds: Vec<String> = list(&source["spec"]["slos"]).map(threshold).collect();
         let _ = writeln!(text, "  {service}: {{ {} }},", thresholds.join(", "));
     }
-    assert_up_to_date("load-tests/k6/lib/thresholds.js", &format!("{text}}};\n"));
+    assert_up_to_date("acceptance-tests/load/k6/lib/thresholds.js", &format!("{text}}};\n"));
 }

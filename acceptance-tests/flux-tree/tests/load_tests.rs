@@ -1,4 +1,4 @@
-//! The scripts in `load-tests/k6`, under Node.js against the stand-in for the services.
+//! The scripts in `acceptance-tests/load/k6`, under Node.js against the stand-in for the services.
 
 mod slow {
     use std::fs;
@@ -11,7 +11,7 @@ mod slow {
 
     fn command(program: &str) -> Command {
         let mut command = Command::new(program);
-        command.current_dir(repository().join("load-tests"));
+        command.current_dir(repository().join("acceptance-tests/load"));
         command
     }
 

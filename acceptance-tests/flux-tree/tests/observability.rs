@@ -13,8 +13,8 @@ fn values(cluster: &str, release: &str) -> &'static Json {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
-    let (runbooks, dashboards) = (files("docs/runbooks"), files("observability/dashboards"));
-    let mut untested = yaml("acceptance-tests/tools/observability/testdata/alerts.yaml");
+    let (runbooks, dashboards) = (files("docs/runbooks"), files("flux/observability/dashboards"));
+    let mut untested = yaml("acceptance-tests/live/observability/testdata/alerts.yaml");
     let link = Regex::new(r"/([a-z.-]+)(?:[#?](.+))?$").unwrap();
     for built in built_objects().iter().filter(|built| built.kind() == "PrometheusRule") {
         for rule in list(&built.object["spec"]["groups"]).flat_map(|group| list(&group["rules"])) {

@@ -102,7 +102,7 @@ fn walk(root: &Path, clusters: impl IntoIterator<Item = &'static str>) -> String
 fn build(cache: &str, walk: impl Fn() -> String) -> Vec<BuiltObject> {
     let entries = fs::read_dir(repository().join("flux")).unwrap().map(|entry| entry.unwrap().path());
     let mut inputs: Vec<PathBuf> = entries.filter(|path| !path.ends_with("plugins")).collect();
-    inputs.extend([repository().join(".sourceignore"), repository().join("test-support/src/clouds.rs"), program("flux-oracle")]);
+    inputs.extend([repository().join(".sourceignore"), repository().join("acceptance-tests/support/src/clouds.rs"), program("flux-oracle")]);
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(cache);
     cached(&folder, &inputs, |folder| fs::write(folder.join("objects"), walk()).unwrap());
     let parse = |line: &str| {

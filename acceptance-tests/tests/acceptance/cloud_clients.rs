@@ -4,7 +4,7 @@ use acceptance_tests::terraform::Kind;
 
 use crate::harness::world::{Cloud, World};
 
-/// Runs the tests in `tools/cloud-clients` with this prefix.
+/// Runs the tests in `oracles/cloud-clients` with this prefix.
 async fn run_go_tests(cloud: Cloud, prefix: &str) {
     let world = World::start_on(cloud).await;
     let configuration = world.backup().with_cluster(|it| (it.control_plane, it.workers) = (1, 1));

@@ -89,7 +89,7 @@ fn runs_the_documented_commands() {
     let [up, kubectl, .., down] = commands.as_slice() else { panic!("the page has other commands: {commands:?}") };
     let home = tempfile::tempdir().unwrap();
     let (here, plugins) = (home.path().join("deploy"), home.path().join(".fluxcd/plugins"));
-    for folder in ["terraform", "talos", "scripts", "flux/clusters"] {
+    for folder in ["terraform", "scripts", "flux/clusters"] {
         copy(&repository().join(folder), &here.join(folder));
     }
     fs::create_dir(here.join("environments")).and_then(|()| fs::create_dir_all(&plugins)).unwrap();

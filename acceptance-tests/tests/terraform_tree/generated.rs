@@ -43,12 +43,12 @@ fn each_module_readme_is_up_to_date() {
 #[test]
 #[ignore = "needs Cilium's rendered chart"]
 fn cilium_patch_is_up_to_date() {
-    assert_up_to_date("talos/patches/common/cilium.yaml", &fs::read_to_string(tool("cilium", "cilium.yaml")).unwrap());
+    assert_up_to_date("terraform/talos/patches/common/cilium.yaml", &fs::read_to_string(tool("cilium", "cilium.yaml")).unwrap());
 }
 
 #[test]
 fn cilium_patch_contains_no_secrets() {
-    let patch = read("talos/patches/common/cilium.yaml");
+    let patch = read("terraform/talos/patches/common/cilium.yaml");
     assert!(!patch.contains("kind: Secret\n") && !patch.contains("PRIVATE KEY"));
 }
 
@@ -65,9 +65,9 @@ fn configuration_uses_the_preferred_versions() {
         assert!(variables.contains(&format!("default     = \"{talos}\"")), "{module}");
         assert!(variables.contains(&format!("default     = \"{kubernetes}\"")), "{module}");
     }
-    let talconfig = read("talos/talconfig.yaml");
+    let talconfig = read("terraform/talos/talconfig.yaml");
     assert!(talconfig.contains(&format!("talosVersion: {talos}\n")));
     assert!(talconfig.contains(&format!("kubernetesVersion: v{kubernetes}\n")));
     assert!(read("acceptance-tests/tools/charts/go.mod").contains(&format!("\tgithub.com/cilium/cilium {cilium}\n")));
-    assert!(read("talos/patches/common/cilium.yaml").starts_with(&format!("# Cilium {} ", cilium.trim_start_matches('v'))));
+    assert!(read("terraform/talos/patches/common/cilium.yaml").starts_with(&format!("# Cilium {} ", cilium.trim_start_matches('v'))));
 }

@@ -1,4 +1,4 @@
-//! The patches under `talos/`, applied with the provider's parser and with Talos' own library.
+//! The patches under `terraform/talos`, applied with the provider's parser and with Talos' own library.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,9 +30,9 @@ const SETTINGS: [(&str, &str, &str); 6] = [
     ("production/pod-security.yaml", "/cluster/apiServer/admissionControl/0/configuration", "/configuration"),
 ];
 
-/// A row of the table in `talos/README.md`.
+/// A row of the table in `terraform/talos/README.md`.
 struct DocumentedPatch {
-    /// Relative to `talos/patches`. If the patch has two forms, the newer one.
+    /// Relative to `terraform/talos/patches`. If the patch has two forms, the newer one.
     path: String,
     nodes: String,
     environments: String,
@@ -45,7 +45,7 @@ impl DocumentedPatch {
     }
 
     fn text(&self, contract: u16) -> String {
-        read(&format!("talos/patches/{}", self.path_for(contract)))
+        read(&format!("terraform/talos/patches/{}", self.path_for(contract)))
     }
 
     fn applies_to(&self, environment: &str) -> bool {
@@ -59,14 +59,14 @@ impl DocumentedPatch {
 
 fn documented_patches() -> Vec<DocumentedPatch> {
     let path = |cell: &str| cell.split_once("](patches/").unwrap().1.trim_end_matches(')').to_owned();
-    let rows = table(&read("talos/README.md"), &["patch", "nodes", "environments"]);
+    let rows = table(&read("terraform/talos/README.md"), &["patch", "nodes", "environments"]);
     rows.into_iter()
         .map(|row| DocumentedPatch { path: path(&row[0]), nodes: row[1].clone(), environments: row[2].clone() })
         .collect()
 }
 
 fn talconfig() -> Json {
-    read_yaml("talos/talconfig.yaml")
+    read_yaml("terraform/talos/talconfig.yaml")
 }
 
 fn talos(minor: u16) -> TalosVersion {
@@ -86,11 +86,11 @@ fn machine_config(machinery: &mut Machinery, secrets: &Json, contract: u16, role
 fn readme_lists_all_patches() {
     let mut existing: BTreeSet<String> = BTreeSet::new();
     let mut add = |directory: &str| {
-        existing.extend(files(&format!("talos/patches/{directory}")).into_iter().map(|file| format!("{directory}/{file}")));
+        existing.extend(files(&format!("terraform/talos/patches/{directory}")).into_iter().map(|file| format!("{directory}/{file}")));
     };
-    for directory in directories("talos/patches") {
+    for directory in directories("terraform/talos/patches") {
         add(&directory);
-        for subdirectory in directories(&format!("talos/patches/{directory}")) {
+        for subdirectory in directories(&format!("terraform/talos/patches/{directory}")) {
             add(&format!("{directory}/{subdirectory}"));
         }
     }
@@ -102,7 +102,7 @@ fn readme_lists_all_patches() {
 fn both_forms_of_a_patch_have_the_same_settings() {
     for (path, until, since) in SETTINGS {
         let setting = |form: &str, pointer: &str| -> Json {
-            let patch = read_yaml(&format!("talos/patches/{form}{path}"));
+            let patch = read_yaml(&format!("terraform/talos/patches/{form}{path}"));
             patch.pointer(pointer).unwrap_or_else(|| panic!("{form}{path} has no {pointer}")).clone()
         };
         assert_eq!(setting(UNTIL, until), setting(SINCE, since), "{path}");
@@ -247,12 +247,12 @@ fn talconfig_has_the_node_pools_of_production() {
 
 #[test]
 fn talenv_sets_the_variables_of_talconfig() {
-    let text = read("talos/talconfig.yaml");
+    let text = read("terraform/talos/talconfig.yaml");
     let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
     let used: BTreeSet<String> = lines
         .flat_map(|line| line.split("${").skip(1).map(|rest| rest.split('}').next().unwrap().to_owned()).collect::<Vec<_>>())
         .collect();
-    let values: BTreeMap<String, String> = serde_saphyr::from_str(&read("talos/talenv.yaml")).unwrap();
+    let values: BTreeMap<String, String> = serde_saphyr::from_str(&read("terraform/talos/talenv.yaml")).unwrap();
     assert_eq!(used, values.into_keys().collect());
 }
 

@@ -1,4 +1,4 @@
-//! A copy of `terraform/` and `talos/` in which tests run Terraform or OpenTofu, with or without a sandbox.
+//! A copy of `terraform/` in which tests run Terraform or OpenTofu, with or without a sandbox.
 
 use std::fs;
 use std::ops::{Deref, DerefMut};
@@ -19,16 +19,14 @@ use crate::hashicorp::{HashicorpProvider, reattach};
 /// Time limit of a command. `hashicorp/aws` waits for minutes until AWS is consistent, and the machine may be busy.
 const LIMIT: Duration = Duration::from_mins(20);
 
-/// A copy of the repository's `terraform/` and `talos/`, with [`fixtures`] instead of the user's values.
+/// A copy of the repository's `terraform/`, with [`fixtures`] instead of the user's values.
 pub(crate) struct TreeCopy {
     workspace: Workspace,
 }
 
 impl TreeCopy {
     pub(crate) fn new(workspace: Workspace) -> Self {
-        for directory in ["terraform", "talos"] {
-            copy(&repository().join(directory), &workspace.path().join(directory));
-        }
+        copy(&repository().join("terraform"), &workspace.path().join("terraform"));
         for (environment, zone) in fixtures::ZONES {
             let directory = workspace.path().join("terraform/environments").join(environment);
             fs::write(directory.join(fixtures::FILE), fixtures::values(zone)).unwrap();

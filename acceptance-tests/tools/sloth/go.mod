@@ -1,4 +1,4 @@
-// Builds Sloth, which needs an older library of Prometheus than ../observability.
+// Builds Sloth, which needs an older library of Prometheus than ../../live/observability.
 module inferadb.com/acceptance-tests/tools/sloth
 
 go 1.26.6

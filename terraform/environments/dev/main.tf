@@ -1,5 +1,5 @@
 locals {
-  patches = "${path.module}/../../../talos/patches"
+  patches = "${path.module}/../../talos/patches"
 }
 
 # Uses the same Docker engine as the Docker CLI: `DOCKER_HOST` or the current context.

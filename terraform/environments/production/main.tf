@@ -1,5 +1,5 @@
 locals {
-  patches = "${path.module}/../../../talos/patches"
+  patches = "${path.module}/../../talos/patches"
 
   # Independent of `failover`, so that a promotion changes no DNS record.
   active_region = try(coalesce(concat([var.active_region], [for name, region in var.regions : name if region.failover != "SECONDARY"], keys(var.regions))...), null)

@@ -1,7 +1,7 @@
 # The smallest environment on AWS: one zone, two nodes with public addresses, no domain and no backups.
 
 locals {
-  patches = "${path.module}/../../../talos/patches"
+  patches = "${path.module}/../../talos/patches"
 }
 
 provider "inferadb" {

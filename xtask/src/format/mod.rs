@@ -14,7 +14,7 @@ use crate::workspace::files;
 /// Columns of prose and comments. `rustfmt.toml` has the same for code.
 const WIDTH: usize = 130;
 /// Files of other projects, and recorded or generated data.
-const NOT_OURS: [&str; 3] = [":!talos/patches/common/cilium.yaml", ":!*/snapshots/*", ":!*/recordings/*.yaml"];
+const NOT_OURS: [&str; 3] = [":!terraform/talos/patches/common/cilium.yaml", ":!*/snapshots/*", ":!*/recordings/*.yaml"];
 
 pub(crate) fn run(sh: &Shell) -> Result<()> {
     cmd!(sh, "cargo fmt --all").run()?;

@@ -29,7 +29,7 @@ pub(super) fn workflows(sh: &Shell) -> Result<()> {
 
 /// The terms are in `.vale/InferaDB`.
 pub(super) fn words(sh: &Shell) -> Result<()> {
-    let patterns = ["*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml", ":!talos/patches/common/cilium.yaml"];
+    let patterns = ["*.go", "*.md", "*.py", "*.rs", "*.sh", "*.tf", "*.tmpl", "*.yaml", ":!terraform/talos/patches/common/cilium.yaml"];
     let files = files(sh, &patterns)?;
     cmd!(sh, ".build/bin/vale --output line {files...}").quiet().run().ok().context("Vale failed")
 }

@@ -87,7 +87,7 @@ fn with_field(manifest: &str, name: &str, value: &str) -> String {
 pub(super) fn cilium_patch(sh: &Shell, helm: &Path, kubernetes: &str) -> Result<String> {
     let chart = Module::new(sh, "charts").download("github.com/cilium/cilium")?.0.join("install/kubernetes/cilium");
     let manifest = sh.read_file(chart.join("Chart.yaml"))?;
-    let options = ["--namespace=kube-system", "--values=talos/cilium-values.yaml", "--no-hooks"];
+    let options = ["--namespace=kube-system", "--values=terraform/talos/cilium-values.yaml", "--no-hooks"];
     let objects = run_quietly(cmd!(sh, "{helm} template cilium {chart} {options...} --kube-version {kubernetes}"))?;
     // Without empty lines and comments: the patch counts toward the size limit of user data.
     let has_content = |line: &&str| !matches!(line.trim(), "" | "#") && !line.trim_start().starts_with("# ");

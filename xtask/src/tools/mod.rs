@@ -117,7 +117,7 @@ impl<'s> Toolbox<'s> {
             Source::Discovery => [module("cloud-clients")?, paths(&["xtask/src/tools/discovery.rs"])].concat(),
             Source::Charts => [module("charts")?, paths(&["xtask/src/tools/charts.rs"])].concat(),
             Source::Cilium => {
-                [module("charts")?, paths(&["xtask/src/tools/charts.rs", "talos/cilium-values.yaml", "versions.yaml"])].concat()
+                [module("charts")?, paths(&["xtask/src/tools/charts.rs", "terraform/talos/cilium-values.yaml", "versions.yaml"])].concat()
             }
             Source::Hashicorp { versions, .. } => paths(&[versions]),
             Source::Cargo { version, .. } => {

@@ -43,7 +43,7 @@ macro_rules! cluster_setting {
                 "terraform/modules/*/variables.tf",
                 concat!("^variable \"", $attribute, r#"" \{\n(?: .*\n|\n)*?  default += "{version}""#),
             ),
-            Key("talos/talconfig.yaml", $talconfig),
+            Key("terraform/talos/talconfig.yaml", $talconfig),
             $($other,)?
         ]
     };
@@ -62,7 +62,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "talos",
         cluster_setting!("talos_version", "talosVersion"),
         &[
-            "Run `go -C acceptance-tests/tools/machinery get -modfile=v1.{minor}.mod github.com/siderolabs/talos/pkg/machinery@v{version}`.",
+            "Run `go -C acceptance-tests/oracles/machinery get -modfile=v1.{minor}.mod github.com/siderolabs/talos/pkg/machinery@v{version}`.",
             "Add v{version} to `talos_versions` and `NEWEST_PATCHES` in acceptance-tests/sandbox/src, so that the sandbox has its image.",
             GENERATE,
         ],
@@ -78,7 +78,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         &[Key("flux/clusters/*/flux-system/flux-instance.yaml", "spec/distribution/version")],
         &[
             "Check that flux_operator includes this version, and set kustomize and helm to the versions in its controllers.",
-            "Update the controllers in acceptance-tests/tools/flux-live and acceptance-tests/tools/flux-oracle with `go get`.",
+            "Update the controllers in acceptance-tests/live/flux and acceptance-tests/oracles/flux with `go get`.",
         ],
     ),
     component("flux_operator", &[Key("flux/infrastructure/base/sources/flux-operator.yaml", SOURCE_TAG)], &[]),
@@ -141,7 +141,7 @@ pub(super) const COMPONENTS: &[Component] = &[
     component(
         "kube_prometheus_stack",
         &[Key("flux/infrastructure/base/sources/kube-prometheus-stack.yaml", SOURCE_TAG)],
-        &["Update Prometheus and Alertmanager in acceptance-tests/tools/observability to the versions of the chart."],
+        &["Update Prometheus and Alertmanager in acceptance-tests/live/observability to the versions of the chart."],
     ),
     component(
         "local_path_provisioner",

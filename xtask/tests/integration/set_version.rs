@@ -127,7 +127,7 @@ fn talos_changes_in_examples_environments_and_modules_but_not_in_upgrade_guides(
     let files: BTreeSet<&str> = changes.iter().map(|change| change.file.as_str()).collect();
     for file in [
         "examples/quickstart/main.tf",
-        "talos/talconfig.yaml",
+        "terraform/talos/talconfig.yaml",
         "terraform/environments/production/terraform.tfvars",
         "terraform/modules/regional-stack/variables.tf",
         "terraform/modules/talos-cluster/variables.tf",
@@ -177,11 +177,11 @@ fn refuses_invalid_arguments_and_changes_nothing() {
 fn changes_nothing_if_one_place_cannot_be_edited() {
     let mut checkout = Checkout::new();
     for (text, message) in [
-        ("clusterName: demo\n", "Cannot find the key `talosVersion` in talos/talconfig.yaml"),
+        ("clusterName: demo\n", "Cannot find the key `talosVersion` in terraform/talos/talconfig.yaml"),
         ("talosVersion: latest\n", "`talosVersion` is `latest`"),
-        ("talosVersion: [\n", "Cannot edit talos/talconfig.yaml"),
+        ("talosVersion: [\n", "Cannot edit terraform/talos/talconfig.yaml"),
     ] {
-        checkout.write("talos/talconfig.yaml", text.to_owned());
+        checkout.write("terraform/talos/talconfig.yaml", text.to_owned());
         fails(&mut command(&checkout, "talos", "v1.14.77"), message);
     }
     checkout.write("flux/new.yaml", "image: docker.io/valkey/valkey:9.0.0@sha256:0123\n".to_owned());

@@ -54,7 +54,7 @@ fn tools_use_the_preferred_versions() {
     );
     let talos = text(&versions, "/talos/preferred");
     let minor = talos.rsplit_once('.').unwrap().0;
-    assert!(read(&format!("acceptance-tests/tools/machinery/{minor}.mod")).contains(&format!("machinery {talos}\n")));
+    assert!(read(&format!("acceptance-tests/oracles/machinery/{minor}.mod")).contains(&format!("machinery {talos}\n")));
 }
 
 #[test]

@@ -35,7 +35,7 @@ async fn refuses_more_nodes_than_blocks(kind: Kind) {
     };
     let mask = patch("controllerManager = { extraArgs = { node-cidr-mask-size = \"25\" } }");
     let no_cni = cluster(&world, 9, &patch("network = { cni = { name = \"none\" } }"));
-    let cilium = format!("config_patches = [file(\"{}\")]", repository().join("talos/patches/common/cilium.yaml").display());
+    let cilium = format!("config_patches = [file(\"{}\")]", repository().join("terraform/talos/patches/common/cilium.yaml").display());
     let document =
         "config_patches = [yamlencode({ apiVersion = \"v1alpha1\", kind = \"KubeNetworkConfig\", nodeCIDRMaskSizeIPv4 = 23 })]";
     for (configuration, blocks, needed) in [

@@ -76,7 +76,7 @@ impl Fork {
         symlink(program("helm"), bin.join("helm")).unwrap();
         fork.install("flux", &format!("shift; exec {} \"$@\"", built("flux-inferadb").display()));
         fork.install_provider("");
-        for folder in ["terraform", "talos", "docs"] {
+        for folder in ["terraform", "docs"] {
             copy(&repository().join(folder), &fork.path(folder));
         }
         for entry in fs::read_dir(repository().join("flux")).unwrap().map(Result::unwrap) {

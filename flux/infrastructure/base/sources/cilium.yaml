@@ -1,4 +1,4 @@
-# Must be the version in talos/patches/common/cilium.yaml, which clusters are bootstrapped with.
+# Must be the version in terraform/talos/patches/common/cilium.yaml, which clusters are bootstrapped with.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: OCIRepository
 metadata:

@@ -1,4 +1,4 @@
-# In dev, kubelets sign their own serving certificates (talos/README.md).
+# In dev, kubelets sign their own serving certificates (terraform/talos/README.md).
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -100,7 +100,7 @@ run "refuses_kubernetes_version_with_v" {
 run "refuses_patch_file_name" {
   command = plan
   variables {
-    config_patches = ["talos/patches/common/sysctls.yaml"]
+    config_patches = ["terraform/talos/patches/common/sysctls.yaml"]
   }
   expect_failures = [var.config_patches]
 }

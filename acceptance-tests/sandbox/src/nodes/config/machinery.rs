@@ -1,6 +1,6 @@
 //! Talos' own config library, in a child process.
 //!
-//! `acceptance-tests/tools/machinery` builds a program for each of the newest minor versions, into `.build/machinery`. Nodes
+//! `acceptance-tests/oracles/machinery` builds a program for each of the newest minor versions, into `.build/machinery`. Nodes
 //! with an older Talos use none of them, because the messages differ.
 
 use std::collections::BTreeMap;

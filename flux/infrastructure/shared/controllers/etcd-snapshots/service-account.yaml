@@ -1,5 +1,5 @@
 # Talos creates the Secret `talos-api` with credentials that can only take snapshots. The machine config of the control plane
-# allows it (talos/patches/production/talos-api-access.yaml).
+# allows it (terraform/talos/patches/production/talos-api-access.yaml).
 apiVersion: talos.dev/v1alpha1
 kind: ServiceAccount
 metadata:

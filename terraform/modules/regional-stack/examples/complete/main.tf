@@ -38,8 +38,8 @@ module "stack" {
   fdb_redundancy_mode = "double"
 
   control_plane_patches = [
-    file("${path.module}/../../../../../talos/patches/since-v1.14/common/no-flannel.yaml"),
-    file("${path.module}/../../../../../talos/patches/common/cilium.yaml"),
+    file("${path.module}/../../../../talos/patches/since-v1.14/common/no-flannel.yaml"),
+    file("${path.module}/../../../../talos/patches/common/cilium.yaml"),
   ]
 
   settings = {

@@ -28,8 +28,8 @@ module "cluster" {
     count        = 3
     machine_type = "medium"
     config_patches = [
-      file("${path.module}/../../../../../talos/patches/since-v1.14/common/no-flannel.yaml"),
-      file("${path.module}/../../../../../talos/patches/common/cilium.yaml"),
+      file("${path.module}/../../../../talos/patches/since-v1.14/common/no-flannel.yaml"),
+      file("${path.module}/../../../../talos/patches/common/cilium.yaml"),
     ]
   }
 
@@ -41,7 +41,7 @@ module "cluster" {
   pod_cidr     = "10.110.0.0/16"
   service_cidr = "10.210.0.0/16"
 
-  config_patches = [file("${path.module}/../../../../../talos/patches/since-v1.14/common/kubelet.yaml")]
+  config_patches = [file("${path.module}/../../../../talos/patches/since-v1.14/common/kubelet.yaml")]
 
   talos_api_allowed_cidrs = ["0.0.0.0/0"]
   tags                    = { owner = "platform" }

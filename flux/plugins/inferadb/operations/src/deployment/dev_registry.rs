@@ -53,7 +53,7 @@ pub(crate) async fn push(deployment: &Deployment, cluster: &Cluster, url: &str, 
     let root = &deployment.fleet.root;
     let artifact = tempfile::tempdir_in(deployment.workspace.path()).map_err(|error| Error::file("write", root, error))?;
     let git = |command: &str| Program::git(root, command);
-    let files = git("ls-files").args(["-z", "--cached", "--others", "--exclude-standard", "flux", ":!flux/plugins", ":!*.md"]);
+    let files = git("ls-files").args(["-z", "--cached", "--others", "--exclude-standard", "flux", ":!flux/observability", ":!flux/plugins", ":!*.md"]);
     for file in files.output().await?.expose().split_terminator('\0') {
         let (source, target) = (root.join(file), artifact.path().join(file));
         if tokio::fs::symlink_metadata(&source).await.is_ok_and(|metadata| metadata.is_file()) {

@@ -47,10 +47,9 @@ impl Workspace {
 
     /// Copies the Terraform configuration without its backends, whose bucket does not exist yet. States in the copy stay.
     pub(crate) async fn copy_without_backends(&self) -> Result<()> {
-        let folders = ["terraform", "talos"].map(|folder| (self.root.join(folder), self.in_copy(folder)));
-        blocking(move || {
-            folders.iter().try_for_each(|(from, to)| mirror(from, to).map_err(|error| Error::file("copy", from, error)))
-        })
+        let from = self.root.join("terraform");
+        let to = self.in_copy("terraform");
+        blocking(move || mirror(&from, &to).map_err(|error| Error::file("copy", &from, error)))
         .await
     }
 

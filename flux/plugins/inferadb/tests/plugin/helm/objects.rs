@@ -182,7 +182,7 @@ fn cilium_equals_the_manifests_in_the_machine_configuration() {
         .iter()
         .map(|one| format!("{} {} {}", one["kind"], one["metadata"]["namespace"], one["metadata"]["name"]))
         .collect();
-    let patch = std::fs::read_to_string(test_support::repository().join("talos/patches/common/cilium.yaml")).unwrap();
+    let patch = std::fs::read_to_string(test_support::repository().join("terraform/talos/patches/common/cilium.yaml")).unwrap();
     let field = |lines: &str, name: &str| {
         let line = lines.lines().find_map(|line| line.strip_prefix(&format!("        {name}: ")));
         json!(line.map(|line| line.trim_matches('"').to_owned()))

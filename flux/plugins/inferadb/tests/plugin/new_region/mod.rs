@@ -17,7 +17,7 @@ const LONDON: [&str; 5] = ["new-region", "lon1", "--provider=aws", "--env=stagin
 fn tree() -> Repo {
     let root = repository();
     let repo = Repo::new(&[]);
-    for folder in ["flux", "terraform", "talos", "versions.yaml", ".flux-inferadb.yaml"] {
+    for folder in ["flux", "terraform", "versions.yaml", ".flux-inferadb.yaml"] {
         copy(&root.join(folder), &repo, folder);
     }
     regions::remove_added(repo.path());

@@ -85,7 +85,7 @@ fn git(run: &Run<'_>, command: &str) -> Program {
 /// Fails if the files that decide what is deployed differ from the commit.
 async fn check_pushed(run: &Run<'_>, commit: &str, branch: &str) -> Result<()> {
     // Lock files gain the checksum of each build of the provider.
-    const PATHS: [&str; 8] = ["--", "environments", "flux", "talos", "terraform", ":!flux/plugins", ":!*.md", ":!*.lock.hcl"];
+    const PATHS: [&str; 8] = ["--", "environments", "flux", "terraform", ":!flux/observability", ":!flux/plugins", ":!*.md", ":!*.lock.hcl"];
     if git(run, "cat-file").args(["-e", commit]).output().await.is_err() {
         return Err(Error::new(format!("`{branch}` has commits that this checkout lacks")).next("Run `git pull`."));
     }

@@ -1,4 +1,4 @@
-//! Asks acceptance-tests/tools/network-oracle, which runs Cilium's policy engine.
+//! Asks acceptance-tests/oracles/network, which runs Cilium's policy engine.
 
 use std::collections::BTreeSet;
 use std::fmt;

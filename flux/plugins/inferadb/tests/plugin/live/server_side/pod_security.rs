@@ -13,7 +13,7 @@ pub(crate) fn admission_configuration(environment: &str) -> Value {
     let patches: Vec<&str> = main.lines().filter_map(|line| line.trim().strip_prefix("file(\"${local.patches}/")).collect();
     assert!(!patches.is_empty(), "{environment}: no patches in its main.tf");
     for patch in patches {
-        let file = repository().join("talos/patches").join(patch.trim_end_matches("\"),"));
+        let file = repository().join("terraform/talos/patches").join(patch.trim_end_matches("\"),"));
         let text = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
         for document in serde_saphyr::from_multiple::<Value>(&text).unwrap() {
             if document["kind"] == "KubeAdmissionControlConfig" {

@@ -1,5 +1,0 @@
-// Generated from slos/ by `make docs`. Do not edit.
-export const thresholds = {
-  control: { control_errors: ["rate<=0.001"] },
-  engine: { engine_errors: ["rate<=0.001"], engine_duration: ["p(99)<=200"] },
-};
