@@ -34,7 +34,8 @@ pub(crate) fn run(sh: &Shell) -> Result<()> {
 
 /// Fails if a page of the built provider is out of date, or if an example is invalid.
 pub(crate) fn check(sh: &Shell) -> Result<()> {
-    let (generated, committed) = (generate(sh)?, read_pages(sh, Path::new("docs"))?);
+    let generated = generate(sh)?;
+    let committed = read_pages(sh, Path::new("docs"))?;
     let mut stale: Vec<_> =
         generated.keys().chain(committed.keys()).filter(|path| generated.get(*path) != committed.get(*path)).collect();
     stale.sort();

@@ -30,7 +30,8 @@ pub(crate) fn schemas(sh: &Shell) -> Result<PathBuf> {
         ensure!(folder.is_dir(), "INFERADB_SCHEMA_DIR names {}, which is not a folder. Correct or unset it.", folder.display());
         return Ok(folder);
     }
-    let (plugin, folder) = (built(sh, "flux-inferadb"), sh.current_dir().join(".build/schemas"));
+    let plugin = built(sh, "flux-inferadb");
+    let folder = sh.current_dir().join(".build/schemas");
     let download = cmd!(sh, "{plugin} schemas --dir {folder}");
     match Command::from(download.env("PATH", Toolbox::new(sh).path()?)).status()?.code() {
         Some(0) => Ok(folder),

@@ -50,7 +50,8 @@ fn replicas_are_those_of_the_cluster_settings() {
     for cluster in ACTIVE {
         let setting = |name: &str| setting(cluster, name);
         for (service, minimum, maximum) in settings {
-            let (name, range) = (format!("inferadb-{service}"), [minimum, maximum].map(setting));
+            let name = format!("inferadb-{service}");
+            let range = [minimum, maximum].map(setting);
             let autoscaler = &find(objects, cluster, "HorizontalPodAutoscaler", &name)["spec"];
             assert_eq!(["minReplicas", "maxReplicas"].map(|field| autoscaler[field].to_string()), range, "{cluster}: {name}");
             assert_eq!(autoscaler["scaleTargetRef"]["name"], name);

@@ -75,8 +75,8 @@ fn adds_the_sidecar_to_labelled_workloads() {
     for pod in [agents, &object("expire")["spec"]["jobTemplate"]["spec"]["template"]] {
         assert_eq!(pod["metadata"]["labels"], json!({"inferadb.com/iam-role": "required"}));
         assert_eq!(pod["spec"]["serviceAccountName"], "fdb-backup");
-        let (sidecar, main) =
-            (pod["spec"]["initContainers"].as_array().unwrap().iter().nth_back(1).unwrap(), &pod["spec"]["containers"][0]);
+        let sidecar = pod["spec"]["initContainers"].as_array().unwrap().iter().nth_back(1).unwrap();
+        let main = &pod["spec"]["containers"][0];
         assert_eq!(sidecar["env"][0]["value"], backup_url());
         assert!(main["env"].as_array().unwrap().contains(&sidecar["env"][1]), "both use the same file");
         assert_eq!(sidecar["volumeMounts"][0]["mountPath"], main["volumeMounts"][0]["mountPath"]);

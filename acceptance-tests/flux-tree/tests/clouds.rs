@@ -29,10 +29,8 @@ fn init_derives_the_settings_that_the_tests_use() {
 fn each_cloud_has_its_own_volumes_and_the_same_services_of_aws() {
     let objects = objects_on_other_clouds();
     for Moved { cluster, cloud, .. } in MOVED {
-        let (class, driver) = (
-            find(&objects, cluster, "StorageClass", "fast-ssd"),
-            if cloud == "gcp" { "pd.csi.storage.gke.io" } else { "dobs.csi.digitalocean.com" },
-        );
+        let class = find(&objects, cluster, "StorageClass", "fast-ssd");
+        let driver = if cloud == "gcp" { "pd.csi.storage.gke.io" } else { "dobs.csi.digitalocean.com" };
         assert_eq!(
             json!([class["provisioner"], class["reclaimPolicy"], class["allowVolumeExpansion"]]),
             json!([driver, "Retain", true])
@@ -52,9 +50,11 @@ fn each_cloud_has_its_own_volumes_and_the_same_services_of_aws() {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn without_zones_replicas_spread_over_nodes_and_one_is_drained_at_a_time() {
-    let (objects, cluster) = (objects_on_other_clouds(), "prod-nyc1");
+    let objects = objects_on_other_clouds();
+    let cluster = "prod-nyc1";
     let key = |name: &str| Regex::new(&format!(r#"opologyKey":"[a-z.]+/{name}""#)).unwrap();
-    let (zone, node) = (key("zone"), key("hostname"));
+    let zone = key("zone");
+    let node = key("hostname");
     for built in objects.iter().filter(|built| built.cluster == cluster) {
         let text = built.object.to_string();
         assert!(
@@ -89,7 +89,8 @@ fn only_the_documented_workloads_use_the_host_network() {
     let mut actual = BTreeSet::new();
     for objects in [built_objects(), &objects_on_other_clouds()] {
         for settings in objects.iter().filter(|built| built.name() == "cluster-settings") {
-            let (cluster, cloud) = (&settings.cluster, settings.object["data"]["PROVIDER_TYPE"].as_str().unwrap());
+            let cluster = &settings.cluster;
+            let cloud = settings.object["data"]["PROVIDER_TYPE"].as_str().unwrap();
             find(objects, cluster, "CiliumClusterwideNetworkPolicy", "deny-metadata-service");
             if cloud != "docker" {
                 let binding = &find(objects, cluster, "ValidatingAdmissionPolicyBinding", "host-network")["spec"];

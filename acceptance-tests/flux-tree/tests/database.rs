@@ -106,7 +106,8 @@ fn standbys_copy_from_the_only_active_region() {
             clusters().filter(|other| setting(other, "ENVIRONMENT") == environment && is_active(other)).collect();
         assert_eq!(active.len(), 1, "{environment}");
         let dns = setting(cluster, "ACTIVE_REGION_DNS");
-        let (pods, services) = (setting(active[0], "POD_CIDR"), format!("{}.0/16", dns.strip_suffix(".10").unwrap()));
+        let pods = setting(active[0], "POD_CIDR");
+        let services = format!("{}.0/16", dns.strip_suffix(".10").unwrap());
         let mut values = std::fs::read_dir(test_support::repository().join("terraform/environments").join(&environment)).unwrap();
         let is_region = |line: &str| line.contains(&format!("\"{pods}\"")) && line.contains(&format!("\"{services}\""));
         let is_configured = values.any(|entry| {
@@ -167,7 +168,8 @@ fn manifests_use_the_listed_versions() {
     assert!(count > 0);
     assert!(allowed.contains(&yaml("flux/database/base/cluster.yaml")["spec"]["version"].as_str()));
     let release = yaml("flux/infrastructure/base/configs/foundationdb-operator/helmrelease.yaml");
-    let (values, operator) = (&release["spec"]["values"], versions["fdb_operator"]["preferred"].as_str().unwrap());
+    let values = &release["spec"]["values"];
+    let operator = versions["fdb_operator"]["preferred"].as_str().unwrap();
     assert_eq!(values["image"]["tag"], operator);
     let binaries: Vec<_> =
         values["initContainers"].as_object().unwrap().values().map(|one| one["image"]["tag"].as_str()).collect();

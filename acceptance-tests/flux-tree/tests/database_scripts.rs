@@ -25,9 +25,11 @@ struct Folder {
 
 impl Folder {
     fn new() -> Self {
-        let (root, listener) = (TempDir::new().unwrap(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let root = TempDir::new().unwrap();
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         fs::create_dir(root.path().join("out")).unwrap();
-        let (url, served) = (format!("http://{}", listener.local_addr().unwrap()), root.path().to_owned());
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let served = root.path().to_owned();
         std::thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
                 let head: Vec<String> =
@@ -145,8 +147,8 @@ fn every_metric_of_an_alert_exists_and_is_missed_if_it_disappears() {
     let groups = alerts.map(|(_, text)| serde_saphyr::from_str::<serde_json::Value>(&text).unwrap()["spec"]["groups"].take());
     let rules =
         groups.flat_map(|groups| groups.as_array().unwrap().clone()).flat_map(|it| it["rules"].as_array().unwrap().clone());
-    let (expressions, exported) =
-        (rules.map(|rule| rule["expr"].as_str().unwrap().to_owned()).collect::<Vec<_>>(), metrics("active"));
+    let expressions = rules.map(|rule| rule["expr"].as_str().unwrap().to_owned()).collect::<Vec<_>>();
+    let exported = metrics("active");
     for word in expressions.iter().flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_')) {
         if word.starts_with("fdb_") && !word.starts_with("fdb_operator_") && word != "fdb_restore_test_success" {
             assert!(exported.contains_key(word), "{word}");

@@ -151,7 +151,8 @@ fn all_routes_but_the_health_check_admit_only_allowed_clients() {
 #[test]
 fn the_gateway_has_the_preferred_versions() {
     let versions = yaml("versions.yaml");
-    let (source, gateway) = (yaml("flux/infrastructure/base/sources/envoy-gateway.yaml"), &versions["envoy_gateway"]);
+    let source = yaml("flux/infrastructure/base/sources/envoy-gateway.yaml");
+    let gateway = &versions["envoy_gateway"];
     assert_eq!([&source["spec"]["url"], &source["spec"]["ref"]["tag"]], [&gateway["chart"], &gateway["preferred"]]);
     let image = format!("valkey/valkey:{}\n", versions["valkey"]["preferred"].as_str().unwrap());
     assert!(read("flux/infrastructure/base/controllers/envoy-gateway/valkey.yaml").contains(&image));

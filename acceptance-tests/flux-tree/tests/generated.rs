@@ -65,9 +65,11 @@ fn dashboard(name: &str, source: &Json) -> Json {
 
 #[test]
 fn each_dashboard_is_up_to_date() {
-    let (folder, sources) = ("flux/infrastructure/base/observability/grafana", sources("flux/observability/dashboards"));
+    let folder = "flux/infrastructure/base/observability/grafana";
+    let sources = sources("flux/observability/dashboards");
     for (name, source) in &sources {
-        let (mut dashboard, file) = (dashboard(name, source), format!("dashboards/{name}.json"));
+        let mut dashboard = dashboard(name, source);
+        let file = format!("dashboards/{name}.json");
         dashboard.sort_all_objects();
         // A line for each panel keeps diffs short.
         assert_up_to_date(&format!("{folder}/{file}"), &format!("{dashboard}\n").replace("{\"datasource\"", "\n{\"datasource\""));
@@ -88,13 +90,17 @@ fn page_of_slos_is_up_to_date() {
         for slo in list(&source["spec"]["slos"]) {
             let [name, events, alert] =
                 [&slo["name"], &slo["description"], &slo["alerting"]["name"]].map(|it| it.as_str().unwrap());
-            let (objective, minutes) = (&slo["objective"], (budget(slo) * 30.0 * 24.0 * 60.0 * 100.0).round() / 100.0);
+            let objective = &slo["objective"];
+            let minutes = (budget(slo) * 30.0 * 24.0 * 60.0 * 100.0).round() / 100.0;
             let pages = if slo["alerting"]["pageAlert"]["labels"]["severity"] == "critical" { "yes" } else { "no" };
             let _ = writeln!(table, "| `{service}-{name}` | {events} | {objective}% | {minutes} minutes | `{alert}` | {pages} |");
         }
     }
-    let (page, begin, end) = (read("docs/slos.md"), "<!-- BEGIN slos -->\n", "<!-- END slos -->\n");
-    let (before, after) = (page.split_once(begin).unwrap().0, page.split_once(end).unwrap().1);
+    let page = read("docs/slos.md");
+    let begin = "<!-- BEGIN slos -->\n";
+    let end = "<!-- END slos -->\n";
+    let before = page.split_once(begin).unwrap().0;
+    let after = page.split_once(end).unwrap().1;
     assert_up_to_date("docs/slos.md", &format!("{before}{begin}{table}{end}{after}"));
 }
 

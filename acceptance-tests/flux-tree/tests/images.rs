@@ -63,7 +63,8 @@ fn a_fork_sets_its_images_and_allows_them_with_one_setting() {
 fn users_ports_and_probes_are_the_documented_ones() {
     for cluster in active_clusters() {
         let row = |service: &str| {
-            let (pod, container) = (pod(cluster, service), &pod(cluster, service)["containers"][0]);
+            let container = &pod(cluster, service)["containers"][0];
+            let pod = pod(cluster, service);
             let ports =
                 list(&container["ports"]).map(|port| format!("{} {}", port["containerPort"], port["name"].as_str().unwrap()));
             let probes = ["startupProbe", "readinessProbe", "livenessProbe"];

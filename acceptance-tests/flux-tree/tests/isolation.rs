@@ -64,7 +64,8 @@ fn the_tailnet_policy_of_an_environment_names_only_its_own_tags_and_networks() {
         let text = page.split_once(heading).unwrap().1.split("```").nth(1).unwrap().trim_start_matches("json");
         let policy: Json = serde_json::from_str(text).unwrap();
         let keys = |object: &Json| object.as_object().unwrap().keys().cloned().collect::<BTreeSet<_>>();
-        let (tags, routes) = (used_tags(environment), keys(&policy["autoApprovers"]["routes"]));
+        let tags = used_tags(environment);
+        let routes = keys(&policy["autoApprovers"]["routes"]);
         assert!(tags.iter().all(|tag| tag.ends_with(&format!("-{environment}"))), "{tags:?}");
         assert_eq!(keys(&policy["tagOwners"]), tags);
         assert_eq!(matches(r#""(tag:[^"]+)""#, text), tags);

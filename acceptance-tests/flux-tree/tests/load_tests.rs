@@ -17,7 +17,8 @@ mod slow {
 
     /// Runs a test with a fault that starts after its setup, and returns its summary.
     fn run(test: &str, fault: Option<Fault>) -> (Json, Services) {
-        let (services, ca) = (Services::start("127.0.0.1", "nyc1"), tempfile::NamedTempFile::new().unwrap());
+        let services = Services::start("127.0.0.1", "nyc1");
+        let ca = tempfile::NamedTempFile::new().unwrap();
         fs::write(&ca, services.ca_certificate()).unwrap();
         let mut node = command("node");
         node.args(["node/run.js", &format!("k6/{test}.js")]).stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -77,7 +78,8 @@ mod slow {
     #[test]
     #[ignore = "needs Node.js"]
     fn the_comparison_fails_for_a_slower_run_and_without_a_baseline() {
-        let (folder, (mut summary, _)) = (tempfile::tempdir().unwrap(), run("control-api", None));
+        let folder = tempfile::tempdir().unwrap();
+        let (mut summary, _) = run("control-api", None);
         for milliseconds in [100, 120, 130] {
             summary["metrics"]["control_duration"]["p(99)"] = json!(milliseconds);
             fs::write(folder.path().join(milliseconds.to_string()), summary.to_string()).unwrap();

@@ -49,7 +49,8 @@ fn namespaces_have_pod_security_labels_and_a_default_deny_policy() {
     let namespaces: Vec<&BuiltObject> = objects.iter().filter(|built| built.kind() == "Namespace").collect();
     assert!(!namespaces.is_empty());
     for namespace in namespaces {
-        let (cluster, name) = (namespace.cluster.as_str(), namespace.name());
+        let cluster = namespace.cluster.as_str();
+        let name = namespace.name();
         assert!(denied.contains(&(cluster, name)), "{cluster}: {name} has no default-deny policy");
         for mode in ["enforce", "warn", "audit"] {
             let level = &namespace.object["metadata"]["labels"][format!("pod-security.kubernetes.io/{mode}")];

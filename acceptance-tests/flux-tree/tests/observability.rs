@@ -13,7 +13,8 @@ fn values(cluster: &str, release: &str) -> &'static Json {
 #[test]
 #[ignore = "needs flux-oracle"]
 fn each_alert_has_a_severity_a_dashboard_a_runbook_and_a_test() {
-    let (runbooks, dashboards) = (files("docs/runbooks"), files("flux/observability/dashboards"));
+    let runbooks = files("docs/runbooks");
+    let dashboards = files("flux/observability/dashboards");
     let mut untested = yaml("acceptance-tests/live/observability/testdata/alerts.yaml");
     let link = Regex::new(r"/([a-z.-]+)(?:[#?](.+))?$").unwrap();
     for built in built_objects().iter().filter(|built| built.kind() == "PrometheusRule") {
@@ -66,7 +67,8 @@ fn stores_have_the_buckets_and_retention_of_terraform() {
         let variables = read(&format!("terraform/environments/{environment}/terraform.tfvars"));
         let [logs, traces, metrics] =
             retention.captures(&variables).unwrap().extract().1.map(|days| days.parse::<u32>().unwrap());
-        let (loki, tempo) = (&values(cluster, "loki")["loki"], &values(cluster, "tempo")["tempo"]);
+        let loki = &values(cluster, "loki")["loki"];
+        let tempo = &values(cluster, "tempo")["tempo"];
         assert_eq!(loki["structuredConfig"]["limits_config"]["retention_period"], format!("{}h", logs * 24), "{cluster}");
         assert_eq!(tempo["retention"], format!("{}h", traces * 24), "{cluster}");
         let compactor = &find(built_objects(), cluster, "Deployment", "thanos-compactor")["spec"]["template"]["spec"];

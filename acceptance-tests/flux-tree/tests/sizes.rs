@@ -74,14 +74,16 @@ fn each_size_has_the_processes_that_fit_its_database_nodes() {
         ("prod-nyc1", "standard", 9, "three_data_hall", 4),
         ("prod-nyc1", "small", 3, "double", 2),
     ] {
-        let (environment, mut values) = (environment(cluster), Values::default());
+        let environment = environment(cluster);
+        let mut values = Values::default();
         values.set(&environment, "size", json!(size)).unwrap();
         let files = environment.generated_files(&values).unwrap();
         let file = |end: &str| &files.iter().find(|file| file.path.ends_with(end)).unwrap().content;
         assert!(file(".auto.tfvars").lines().any(|line| line.replace(' ', "") == format!("size=\"{size}\"")));
         let settings = serde_saphyr::from_str(file(&format!("{cluster}/cluster-settings.yaml"))).unwrap();
         let objects = build_database(cluster, &settings);
-        let (spec, case) = (database(&objects), format!("{cluster}, {size}"));
+        let spec = database(&objects);
+        let case = format!("{cluster}, {size}");
 
         assert_eq!(spec["processCounts"], json!({"storage": nodes, "log": nodes, "stateless": nodes}), "{case}");
         assert_eq!(spec["databaseConfiguration"]["redundancy_mode"], mode, "{case}");

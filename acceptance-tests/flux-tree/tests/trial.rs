@@ -27,7 +27,8 @@ fn all_pods_fit_on_one_worker() {
     let others = json!({"cpu": "1200m", "memory": "2Gi"});
     for resource in ["cpu", "memory"] {
         let in_tree: u64 = objects().map(|built| requests(&built.object, resource)).sum();
-        let (needed, available) = (in_tree + quantity(&others[resource]), quantity(&allocatable[resource]));
+        let needed = in_tree + quantity(&others[resource]);
+        let available = quantity(&allocatable[resource]);
         println!("{resource}: {in_tree} in the tree, {needed} of {available}");
         assert!(in_tree > available / 10, "{resource}: only {in_tree} was found");
         assert!(needed <= available, "{resource}: the pods need {needed} thousandths, but the worker has {available}");

@@ -147,7 +147,8 @@ fn manifests_use_the_preferred_versions() {
 
 #[test]
 fn schemas_are_those_of_the_preferred_kubernetes() {
-    let (settings, versions) = (yaml(".flux-inferadb.yaml"), yaml("versions.yaml"));
+    let settings = yaml(".flux-inferadb.yaml");
+    let versions = yaml("versions.yaml");
     let [schemas, preferred] = [&settings["schemas"]["kubernetes"], &versions["kubernetes"]["preferred"]];
     assert_eq!(minor(schemas.as_str().unwrap()), minor(preferred.as_str().unwrap()), "update .flux-inferadb.yaml");
 }

@@ -65,7 +65,8 @@ pub fn acceptance(options: TokenStream, function: TokenStream) -> TokenStream {
         }
     });
     let variants = variants.iter().map(|(cloud, modules)| {
-        let (cloud, parents) = (format_ident!("{cloud}"), modules.iter().map(|_| quote!(super::)));
+        let cloud = format_ident!("{cloud}");
+        let parents = modules.iter().map(|_| quote!(super::));
         let body = quote!(#(#parents)* super::#name);
         let [terraform, opentofu] = [quote!(Terraform), quote!(OpenTofu)].map(
             |kind| quote!(crate::harness::world::Cloud::#cloud.run(Box::pin(#body(acceptance_tests::terraform::Kind::#kind)))),

@@ -76,7 +76,8 @@ async fn serve(listener: UnixListener, server: Arc<Server>, stop: CancellationTo
                 continue;
             }
         };
-        let (server, stop) = (Arc::clone(&server), stop.clone());
+        let server = Arc::clone(&server);
+        let stop = stop.clone();
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}

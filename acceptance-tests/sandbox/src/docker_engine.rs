@@ -162,7 +162,8 @@ async fn serve(listener: UnixListener, target: Target, stop: CancellationToken) 
             accepted = listener.accept() => accepted,
         };
         let Ok((stream, _)) = accepted else { continue };
-        let (target, stop) = (target.clone(), stop.clone());
+        let target = target.clone();
+        let stop = stop.clone();
         tokio::spawn(async move {
             let service = service_fn(move |request| handle(target.clone(), request));
             let connection = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service);

@@ -31,7 +31,8 @@ where
                 accepted = listener.accept() => accepted,
             };
             let Ok((stream, _)) = accepted else { continue };
-            let (service, stopped) = (service.clone(), stopped.clone());
+            let service = service.clone();
+            let stopped = stopped.clone();
             tokio::spawn(async move {
                 let _ = stream.set_nodelay(true);
                 let connection = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service);

@@ -83,7 +83,8 @@ impl Site {
         timing: &Timing,
         size: DiskImageSize,
     ) -> Result<Arc<Self>, Error> {
-        let (number, nodes) = (Number::reserve(number)?, NodeHost::new(ledger.clone(), *timing));
+        let number = Number::reserve(number)?;
+        let nodes = NodeHost::new(ledger.clone(), *timing);
         let image_factory = ImageFactory::start(nodes.schematics(), size, ledger.clone()).await.map_err(Error::ImageFactory)?;
         Ok(Arc::new(Self { ledger, nodes, image_factory, number }))
     }

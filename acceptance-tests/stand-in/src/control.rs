@@ -44,7 +44,8 @@ impl Control {
     }
 
     pub(crate) fn answer(&mut self, path: &str, request: &Request) -> Response {
-        let (method, parts) = (request.method.as_str(), path.split('/').collect::<Vec<_>>());
+        let method = request.method.as_str();
+        let parts = path.split('/').collect::<Vec<_>>();
         if (method, path) == ("POST", "auth/register") {
             return self.register(request);
         }
@@ -123,7 +124,8 @@ impl Control {
         if self.users.values().any(|user| user.email == email) {
             return Response::error(400, &format!("Email '{email}' is already in use"));
         }
-        let (session, organization) = (self.next_id(), self.next_id());
+        let session = self.next_id();
+        let organization = self.next_id();
         let user = User { email: email.to_owned(), organization: Some(organization), vaults: [].into(), clients: [].into() };
         self.users.insert(session, user);
         self.secrets.extend([password.to_owned(), session.to_string()]);

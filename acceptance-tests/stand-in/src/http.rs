@@ -55,7 +55,8 @@ impl Response {
 }
 
 pub(crate) fn serve(stream: &mut (impl Read + Write), answer: impl FnOnce(&Request) -> Response) {
-    let (mut bytes, mut chunk) = (Vec::new(), [0; 4096]);
+    let mut bytes = Vec::new();
+    let mut chunk = [0; 4096];
     let request = loop {
         let Ok(length @ 1..) = stream.read(&mut chunk) else { return };
         bytes.extend_from_slice(&chunk[..length]);

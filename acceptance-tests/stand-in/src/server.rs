@@ -24,7 +24,8 @@ impl Server {
         let (tls, ca_certificate) = tls(name);
         let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
         let server = Self { port: listener.local_addr().unwrap().port(), ca_certificate, is_stopped: Arc::default() };
-        let (answer, is_stopped) = (Arc::new(answer), Arc::clone(&server.is_stopped));
+        let answer = Arc::new(answer);
+        let is_stopped = Arc::clone(&server.is_stopped);
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten().take_while(|_| !is_stopped.load(Ordering::SeqCst)) {
                 let mut stream = StreamOwned::new(ServerConnection::new(Arc::clone(&tls)).unwrap(), stream);

@@ -28,7 +28,8 @@ async fn creates_updates_and_destroys(kind: Kind) {
     let workspace = world.workspace(kind, &with("noncurrent_days = 7\ntags = { old = \"1\" }", Some(BOUNDARY)));
     workspace.apply().await.unwrap().succeeds();
     let backup = workspace.attributes("inferadb_fdb_backup.demo").await.unwrap();
-    let (bucket, role) = (backup["bucket"].as_str().unwrap(), backup["replication_role"].as_str().unwrap());
+    let bucket = backup["bucket"].as_str().unwrap();
+    let role = backup["replication_role"].as_str().unwrap();
     assert!(backup["url"].as_str().unwrap().starts_with("blobstore://"), "{backup}");
     assert_eq!(world.inventory().await.of("bucket").len(), 2, "the bucket and its replica");
     workspace.plan().await.unwrap().is_empty_plan();

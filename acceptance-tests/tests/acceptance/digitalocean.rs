@@ -31,7 +31,8 @@ async fn imports_all_resources_and_scales_behind_a_firewall(kind: Kind) {
     let backup = first.attributes("inferadb_fdb_backup.demo").await.unwrap();
     assert!(backup["url"].as_str().unwrap().ends_with("&region=nyc3&secure_connection=1"), "{backup}");
 
-    let (second, before) = (first.copy().unwrap(), world.ledger().newest());
+    let second = first.copy().unwrap();
+    let before = world.ledger().newest();
     for address in ["inferadb_region.nyc1", "inferadb_cluster.demo", "inferadb_fdb_backup.demo"] {
         import(&second, address, first.attributes(address).await.unwrap()["id"].as_str().unwrap()).await;
     }
@@ -172,7 +173,8 @@ async fn a_running_cluster_gets_the_controller_and_can_be_imported(kind: Kind) {
     first.apply().await.unwrap().succeeds();
     assert_initialized(&first).await;
 
-    let (second, before) = (first.copy().unwrap(), world.ledger().count(&Matcher::talos("ApplyConfiguration")));
+    let second = first.copy().unwrap();
+    let before = world.ledger().count(&Matcher::talos("ApplyConfiguration"));
     for address in ["inferadb_region.nyc1", "inferadb_cluster.demo"] {
         import(&second, address, first.attributes(address).await.unwrap()["id"].as_str().unwrap()).await;
     }

@@ -32,7 +32,8 @@ async fn hides_user_data_and_still_imports_all_resources(kind: Kind) {
     let kubeconfig = assertions::credentials(&first, "kubeconfig").await;
     assert_eq!(assertions::node_objects_with(&kubeconfig).await, world.node_ids().await);
 
-    let (second, before) = (first.copy().unwrap(), world.ledger().newest());
+    let second = first.copy().unwrap();
+    let before = world.ledger().newest();
     for address in ["inferadb_region.nyc1", "inferadb_cluster.demo", "inferadb_fdb_backup.demo"] {
         import(&second, address, first.attributes(address).await.unwrap()["id"].as_str().unwrap()).await;
     }
@@ -66,7 +67,8 @@ async fn rolls_a_spot_pool_in_a_private_region(kind: Kind) {
         };
         let first = world.workspace(kind, &configuration(50));
         first.apply().await.unwrap().succeeds();
-        let (workspace, before) = (first.copy().unwrap(), world.node_ids().await);
+        let workspace = first.copy().unwrap();
+        let before = world.node_ids().await;
         for address in ["inferadb_region.nyc1", "inferadb_cluster.demo"] {
             import(&workspace, address, first.attributes(address).await.unwrap()["id"].as_str().unwrap()).await;
         }

@@ -12,7 +12,8 @@ use crate::harness::world::World;
 const LIMIT: Duration = Duration::from_mins(20);
 
 fn start(world: &World, workspace: &Workspace, account: &str) -> Run {
-    let (cloud, cidr) = (world.region().provider_type, world.cidr());
+    let cloud = world.region().provider_type;
+    let cidr = world.cidr();
     let arguments = ["--folder=state", "--cloud", &cloud, "--cidr-block", &cidr, "--account", account];
     workspace.start_program(Path::new(env!("CARGO_BIN_EXE_test-cloud")), &arguments).unwrap()
 }

@@ -65,7 +65,8 @@ async fn create_protect_and_destroy(kind: Kind) {
 #[test]
 fn accounts_only_differ_in_their_values() {
     for account in directories("terraform/accounts") {
-        let (directory, first) = (format!("terraform/accounts/{account}"), format!("terraform/{ACCOUNT}"));
+        let directory = format!("terraform/accounts/{account}");
+        let first = format!("terraform/{ACCOUNT}");
         assert_eq!(files(&directory), files(&first));
         for file in files(&directory).iter().filter(|file| !file.ends_with(".tfvars")) {
             assert_eq!(read(&format!("{directory}/{file}")), read(&format!("{first}/{file}")), "{directory}/{file}");

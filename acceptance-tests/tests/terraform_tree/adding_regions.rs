@@ -47,7 +47,8 @@ async fn add_and_remove_a_region() {
     }
     let variables = fs::read_to_string(tree.path().join("terraform/regions/lon1/aws/variables.tf")).unwrap();
     for row in table(&page, &["variable", "default"]) {
-        let (variable, default) = (without_backticks(&row[0]), without_backticks(&row[1]));
+        let variable = without_backticks(&row[0]);
+        let default = without_backticks(&row[1]);
         let block = variables.split(&format!("variable \"{variable}\" {{")).nth(1).unwrap();
         assert!(block.split("validation").next().unwrap().contains(&format!("default     = {default}\n")), "{variable}");
     }

@@ -26,7 +26,8 @@ async fn choose_cloud(tree: &Tree, directory: &str, [region, cloud]: [&str; 2], 
 
     copy(&repository().join("flux/clusters"), &tree.path().join("flux/clusters"));
     let (name, zone) = fixtures::ZONES.into_iter().find(|(name, _)| directory.ends_with(name)).unwrap();
-    let (environment, mut values) = (Environment::open(&tree.path(), name).unwrap(), Values::default());
+    let environment = Environment::open(&tree.path(), name).unwrap();
+    let mut values = Values::default();
     for (key, value) in [("account", json!("123456789012")), ("email", json!("team@example.com")), option] {
         values.set(&environment, key, value).unwrap();
     }
@@ -42,8 +43,8 @@ async fn choose_cloud(tree: &Tree, directory: &str, [region, cloud]: [&str; 2], 
 
 /// Asserts that Flux has the settings of a region on another cloud, and that its pods can use AWS. Returns its resources.
 async fn assert_uses_aws(tree: &Tree, directory: &str, region: &str) -> Vec<Json> {
-    let (output, resources) =
-        (&tree.output(directory, "cluster_settings").await[region], tree.resources(directory, region).await);
+    let output = &tree.output(directory, "cluster_settings").await[region];
+    let resources = tree.resources(directory, region).await;
     settings::assert_same(output, settings::read(&tree.path(), output["CLUSTER_NAME"].as_str().unwrap()));
     assert_limited_permissions(&resources);
     assert_backup_agents_get_a_session(tree, &resources, output).await;
@@ -65,7 +66,8 @@ async fn production_on_aws_and_google(kind: Kind) {
     assert_eq!(regions["nyc1"]["region_id"], "production/aws/us-east-1/nyc1");
     assert_eq!(regions["sfo1"]["region_id"], "production/gcp/us-west1/sfo1");
     assert_eq!(pool_sizes(&regions["sfo1"]), pool_sizes(&regions["nyc1"]));
-    let (nyc1, sfo1) = (tree.resources(PRODUCTION, "nyc1").await, assert_uses_aws(&tree, PRODUCTION, "sfo1").await);
+    let nyc1 = tree.resources(PRODUCTION, "nyc1").await;
+    let sfo1 = assert_uses_aws(&tree, PRODUCTION, "sfo1").await;
     assert_reads_the_other_replica(&nyc1, &sfo1);
     assert_reads_the_other_replica(&sfo1, &nyc1);
     let cluster = of_type(&sfo1, "inferadb_cluster").next().unwrap();

@@ -31,12 +31,14 @@ impl Estimate {
 
 fn estimate(column: &str) -> Estimate {
     let mut words = column.split(' ');
-    let (environment, mut values) = (Environment::open(repository(), words.next().unwrap()).unwrap(), Values::default());
+    let environment = Environment::open(repository(), words.next().unwrap()).unwrap();
+    let mut values = Values::default();
     if let Some(size) = words.next() {
         values.set(&environment, "size", size.into()).unwrap();
     }
     let clouds = vec!["aws"; environment.regions().len()];
-    let (costs, prices) = (environment.estimate_on(&values, &clouds).unwrap(), environment.prices().unwrap());
+    let costs = environment.estimate_on(&values, &clouds).unwrap();
+    let prices = environment.prices().unwrap();
     assert_eq!(costs.unpriced, Vec::<String>::new(), "add these machine types to terraform/prices.yaml");
     let vcpus = |nodes: fn(&Pool) -> f64| {
         let of_node = |pool: &Pool| prices.instance_type(&pool.machine_type).unwrap().1["vcpus"].as_f64().unwrap();
@@ -113,7 +115,8 @@ fn backups_table() -> String {
 
 /// Replaces the text between the markers of a table.
 fn with_table(page: &str, name: &str, table: &str) -> String {
-    let (begin, end) = (format!("<!-- BEGIN {name} -->\n"), format!("<!-- END {name} -->\n"));
+    let begin = format!("<!-- BEGIN {name} -->\n");
+    let end = format!("<!-- END {name} -->\n");
     format!("{}{begin}{table}{end}{}", page.split_once(&begin).unwrap().0, page.split_once(&end).unwrap().1)
 }
 
@@ -127,7 +130,8 @@ fn budgets_fit_and_page_is_up_to_date() {
     assert_up_to_date(PAGE, &page);
     // A budget warns at 80% of its limit. That should be above the expected costs, but not far.
     for estimate in estimates {
-        let (limit, total) = (estimate.budget, estimate.total());
+        let limit = estimate.budget;
+        let total = estimate.total();
         assert!(limit * 0.8 > total && limit < total * 1.5, "a budget of {limit} does not fit costs of {total}");
     }
 }

@@ -88,7 +88,8 @@ fn runs_the_documented_commands() {
     let commands = crate::page::commands(&fs::read_to_string(repository().join("docs/getting-started.md")).unwrap());
     let [up, kubectl, .., down] = commands.as_slice() else { panic!("the page has other commands: {commands:?}") };
     let home = tempfile::tempdir().unwrap();
-    let (here, plugins) = (home.path().join("deploy"), home.path().join(".fluxcd/plugins"));
+    let here = home.path().join("deploy");
+    let plugins = home.path().join(".fluxcd/plugins");
     for folder in ["terraform", "scripts", "flux/clusters"] {
         copy(&repository().join(folder), &here.join(folder));
     }
@@ -99,7 +100,8 @@ fn runs_the_documented_commands() {
     std::os::unix::fs::symlink(test_support::built("flux-inferadb"), plugins.join("flux-inferadb")).unwrap();
     let engine = open_engine();
     let [http, https] = free_ports();
-    let (values, network) = (here.join(format!("terraform/{DEV}/terraform.tfvars")), "cidr_block = \"10.5.0.0/16\"");
+    let values = here.join(format!("terraform/{DEV}/terraform.tfvars"));
+    let network = "cidr_block = \"10.5.0.0/16\"";
     let with_ports = format!("{network}, ports = {{ \"80\" = {http}, \"443\" = {https} }}");
     fs::write(&values, fs::read_to_string(&values).unwrap().replace(network, &with_ports)).unwrap();
     // The lock file has the checksum of another build.

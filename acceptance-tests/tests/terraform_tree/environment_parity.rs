@@ -108,10 +108,12 @@ fn regions_only_differ_from_the_template_in_their_defaults() {
     };
     for region in directories("terraform/regions") {
         for cloud in directories(&format!("terraform/regions/{region}")) {
-            let (directory, template) = (format!("terraform/regions/{region}/{cloud}"), format!("{template}/{cloud}"));
+            let directory = format!("terraform/regions/{region}/{cloud}");
+            let template = format!("{template}/{cloud}");
             assert_eq!(files(&directory), files(&template), "{directory}");
             for file in files(&directory) {
-                let (actual, expected) = (read(&format!("{directory}/{file}")), read(&format!("{template}/{file}")));
+                let actual = read(&format!("{directory}/{file}"));
+                let expected = read(&format!("{template}/{file}"));
                 if file == "variables.tf" {
                     assert_eq!(without_defaults(&actual), without_defaults(&expected), "{directory}/{file}");
                 } else {

@@ -78,7 +78,8 @@ pub(crate) async fn wait_for_dns(tree: &Tree, name: &str, address: Ipv4Addr) {
 /// Stops the primary's workers and starts them again. DNS must switch to the secondary and back.
 pub(crate) async fn assert_failover(tree: &Tree, regions: &Json) {
     let name = "api.inferadb.com";
-    let (primary, secondary) = (&regions["nyc1"], &regions["sfo1"]);
+    let primary = &regions["nyc1"];
+    let secondary = &regions["sfo1"];
     let nodes = tree.sandbox.nodes().unwrap();
     wait_for_dns(tree, name, ingress_address(primary)).await;
     let workers = workers(tree, "prod-nyc1").await;
@@ -123,7 +124,8 @@ async fn create_and_destroy_production(kind: Kind) {
     }
     assert_committed_settings(&tree, PRODUCTION, "nyc1", "prod-nyc1").await;
     assert_committed_settings(&tree, PRODUCTION, "sfo1", "prod-sfo1").await;
-    let (arns, urls) = (tree.output(PRODUCTION, "oidc_provider_arn").await, tree.output(PRODUCTION, "oidc_issuer_url").await);
+    let arns = tree.output(PRODUCTION, "oidc_provider_arn").await;
+    let urls = tree.output(PRODUCTION, "oidc_issuer_url").await;
     let (_, issuer) = arns["sfo1"].as_str().unwrap().split_once(":oidc-provider/").unwrap();
     assert_eq!(urls["sfo1"], format!("https://{issuer}"));
     assert_eq!(tree.output(PRODUCTION, "observability_buckets").await["sfo1"]["loki"], "inferadb-production-sfo1-loki");
@@ -173,7 +175,8 @@ async fn assert_controllers_find_the_spot_pool(tree: &Tree, resources: &[Json], 
     assert_tags_allow(resources, "ec2:AttachVolume", ":volume/*", &volume);
     let groups = tree.cluster_objects(cluster, "auto-scaling-group").await;
     assert_eq!(groups.len(), 3, "one in each zone");
-    let (autoscaler, handler) = (chart_values("cluster-autoscaler", cluster), chart_values("node-termination-handler", cluster));
+    let autoscaler = chart_values("cluster-autoscaler", cluster);
+    let handler = chart_values("node-termination-handler", cluster);
     for group in &groups {
         for tag in autoscaler["autoDiscovery"]["tags"].as_array().unwrap() {
             assert!(group.tags.iter().any(|(key, value)| tag == key || *tag == format!("{key}={value}")), "{tag}: {group:?}");

@@ -55,7 +55,8 @@ async fn test_example(module: &str, kind: Kind) {
     let network = (module == "tailscale-subnet-router").then(|| format!("modules/{module}/tests/network"));
     if let Some(network) = &network {
         tree.apply(network, &[]).await.succeeds();
-        let (id, subnets) = (tree.output(network, "network_id").await, tree.output(network, "subnet_ids").await);
+        let id = tree.output(network, "network_id").await;
+        let subnets = tree.output(network, "subnet_ids").await;
         tree.set("TF_VAR_network_id", id.as_str().unwrap());
         tree.set("TF_VAR_subnet_ids", subnets.to_string());
     }

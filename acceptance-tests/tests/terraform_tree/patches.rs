@@ -152,7 +152,8 @@ fn provider_applies_patches_like_talos() {
             for role in [Role::ControlPlane, Role::Worker] {
                 let config = machine_config(&mut machinery, &secrets, contract, role);
                 for patch in documented_patches().into_iter().filter(|patch| patch.is_for(role)) {
-                    let (path, text) = (patch.path_for(contract), patch.text(contract));
+                    let path = patch.path_for(contract);
+                    let text = patch.text(contract);
                     let expected = machinery.patch(&config, &[&text]).unwrap();
                     machinery.load(&expected).unwrap_or_else(|error| panic!("{path} on contract v1.{contract}: {error}"));
                     let parsed = MachineConfig::parse(&config, &version).unwrap();
@@ -183,7 +184,8 @@ fn patches_for_older_clusters_are_refused_by_new_ones() {
 #[ignore = "needs Talos' machinery"]
 fn patches_of_an_environment_can_be_combined() {
     for mut machinery in Machinery::all() {
-        let (contract, secrets) = (machinery.minor(), machinery.secrets());
+        let contract = machinery.minor();
+        let secrets = machinery.secrets();
         for environment in ENVIRONMENTS {
             for role in [Role::ControlPlane, Role::Worker] {
                 let patches =

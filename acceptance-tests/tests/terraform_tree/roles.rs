@@ -107,7 +107,8 @@ pub(crate) async fn assert_backup_agents_get_a_session(tree: &Tree, resources: &
     let cluster = &of_type(resources, "inferadb_cluster").next().unwrap()["values"];
     let node = cluster["nodes"]["control-plane-0"]["instance_id"].as_str().unwrap();
     let directory = tempfile::tempdir().unwrap();
-    let (token, file) = (directory.path().join("token"), directory.path().join("credentials.json"));
+    let token = directory.path().join("token");
+    let file = directory.path().join("credentials.json");
     let sidecar = |service_account: &str| {
         let nodes = tree.sandbox.nodes().unwrap();
         fs::write(&token, nodes.service_account_token(node, "inferadb", service_account, "sts.amazonaws.com").unwrap()).unwrap();

@@ -73,7 +73,8 @@ async fn assert_joins(gcp: &str, logged: &str) {
         shell.args(["-c", &join]).env("PATH", format!("{path}:{}", std::env::var("PATH").unwrap()));
         shell.output().await.unwrap()
     };
-    let (joined, key) = (directory.path().join("joined"), directory.path().join("tailscale-auth-key"));
+    let joined = directory.path().join("joined");
+    let key = directory.path().join("tailscale-auth-key");
 
     assert!(!run().await.status.success(), "joined without an auth key");
     assert!(!joined.exists() && !key.exists());

@@ -102,7 +102,8 @@ impl TreeCopy {
     /// Returns the resources in the state that belong to a region, as `terraform show -json` prints them.
     pub(crate) async fn resources(&self, directory: &str, region: &str) -> Vec<Json> {
         let state: Json = serde_json::from_str(&self.run(directory, &["show", "-json"]).await.stdout).unwrap();
-        let (mut modules, mut resources) = (vec![&state["values"]["root_module"]], Vec::new());
+        let mut modules = vec![&state["values"]["root_module"]];
+        let mut resources = Vec::new();
         while let Some(module) = modules.pop() {
             modules.extend(module["child_modules"].as_array().into_iter().flatten());
             resources.extend(module["resources"].as_array().into_iter().flatten().cloned());
@@ -270,7 +271,8 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 
 #[test]
 fn copies_have_no_files_of_the_user() {
-    let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let from = tempfile::tempdir().unwrap();
+    let to = tempfile::tempdir().unwrap();
     for file in
         ["main.tf", "backend.tf", "backend_override.tf", "generated.auto.tfvars", ".terraform.lock.hcl", "terraform.tfstate"]
     {

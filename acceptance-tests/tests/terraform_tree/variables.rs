@@ -65,7 +65,8 @@ async fn refuses_invalid_regions() {
             r#"{{cidr_block="10.{number}.0.0/16",pod_cidr="10.1{number}.0.0/16",service_cidr="10.{services}.0.0/16",failover="{failover}"}}"#
         )
     };
-    let (nyc1, sfo1) = (region(10, "PRIMARY"), region(20, "SECONDARY"));
+    let nyc1 = region(10, "PRIMARY");
+    let sfo1 = region(20, "SECONDARY");
     let overlap = ["`regions` overlap", "adding-regions"];
     plan(&format!("{{nyc1={nyc1},sfo1={}}}", region(10, "SECONDARY"))).await.says(&overlap);
     // Pods of one region inside the other's network, and services inside a larger block for pods.
@@ -119,7 +120,8 @@ async fn a_drill_only_adds_a_region() {
 async fn refuses_a_snapshot_bucket_outside_the_permissions_boundary() {
     let (tree, directory) = only_variables("staging").await;
     let bucket = |name: &str| format!("-var=etcd_snapshots={{bucket=\"{name}\"}}");
-    let (prefix, foreign) = ("-var=bucket_prefix=acme", bucket("acme-production-etcd"));
+    let prefix = "-var=bucket_prefix=acme";
+    let foreign = bucket("acme-production-etcd");
     tree.plan(directory, &[prefix, &foreign]).await.fails().says(&["must start with `acme-staging-`"]);
     tree.plan(directory, &[prefix, &foreign, "-var=permissions_boundary=mine"]).await.succeeds();
     tree.plan(directory, &[prefix, &bucket("acme-staging-etcd")]).await.succeeds();
@@ -132,11 +134,13 @@ async fn terraform_and_the_plugin_agree_on_each_size() {
     let value = "[local.worker_pools.database.count, local.size.fdb_redundancy_mode, local.size.monthly_limit]";
     let output = format!("output \"size\" {{\n  value = {value}\n}}\n");
     fs::write(tree.path().join("terraform").join(directory).join("outputs.tf"), output).unwrap();
-    let (environment, mut values) = (Environment::open(repository(), "production").unwrap(), Values::default());
+    let environment = Environment::open(repository(), "production").unwrap();
+    let mut values = Values::default();
     for name in environment.sizes() {
         values.set(&environment, "size", json!(name)).unwrap();
         tree.apply(directory, &[&format!("-var=size={name}")]).await.succeeds();
-        let (actual, size) = (tree.output(directory, "size").await, environment.size(&values));
+        let actual = tree.output(directory, "size").await;
+        let size = environment.size(&values);
         let expected = (size.database_nodes, size.redundancy_mode, size.monthly_limit);
         assert_eq!((actual[0].as_f64(), actual[1].as_str(), actual[2].as_f64()), expected, "{name}");
     }
@@ -167,10 +171,12 @@ async fn adapts_the_values_to_each_cloud_as_the_plugin_does() {
     )
     .await
     .succeeds();
-    let (output, environment) = (tree.output(directory, "all").await, Environment::open(repository(), "production").unwrap());
+    let output = tree.output(directory, "all").await;
+    let environment = Environment::open(repository(), "production").unwrap();
     assert_eq!(output[1], json!({ "nyc1": "triple", "sfo1": "three_data_hall" }));
     for (region, cloud) in [("nyc1", "digitalocean"), ("sfo1", "gcp")] {
-        let (nodes, expected) = (&output[0][region], environment.pools(&Values::default(), cloud));
+        let nodes = &output[0][region];
+        let expected = environment.pools(&Values::default(), cloud);
         for pool in nodes["worker_pools"].as_object().unwrap().values().chain([&nodes["control_plane"]]) {
             let sizes = ["min", "max"].map(|limit| pool["autoscaling"][limit].as_f64().or(pool["count"].as_f64()));
             let mut same_type = expected.iter().filter(|it| pool["machine_type"] == it.machine_type);

@@ -18,7 +18,8 @@ mod tests {
     #[test]
     fn pauses_double_up_to_a_limit() {
         for (attempts, longest) in [(1, 500), (2, 1000), (6, 16_000), (7, 20_000), (u32::MAX, 20_000)] {
-            let (pause, longest) = (backoff(Duration::from_millis(500), attempts), Duration::from_millis(longest));
+            let pause = backoff(Duration::from_millis(500), attempts);
+            let longest = Duration::from_millis(longest);
             assert!((longest / 2..=longest).contains(&pause), "{pause:?} after {attempts} attempts");
         }
     }

@@ -262,11 +262,13 @@ impl TagRules {
         if let Some(prefix) = self.reserved_prefixes.iter().find(|prefix| key.starts_with(**prefix)) {
             return Err(format!("Tag `{key}` starts with the reserved prefix `{prefix}`. Choose another key."));
         }
-        let (length, max) = (key.chars().count(), self.max_key_length);
+        let length = key.chars().count();
+        let max = self.max_key_length;
         if length == 0 || length > max {
             return Err(format!("The key of tag `{key}` has {length} characters. Use 1 to {max}."));
         }
-        let (length, max) = (value.chars().count(), self.max_value_length);
+        let length = value.chars().count();
+        let max = self.max_value_length;
         if length > max {
             return Err(format!("The value of tag `{key}` has {length} characters. Use at most {max}."));
         }

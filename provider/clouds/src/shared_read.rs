@@ -108,7 +108,8 @@ mod tests {
 
     #[tokio::test]
     async fn concurrent_callers_share_one_read() {
-        let (shared, count) = (SharedRead::default(), Arc::new(AtomicUsize::new(0)));
+        let shared = SharedRead::default();
+        let count = Arc::new(AtomicUsize::new(0));
         let results = futures_util::future::join_all((0..50).map(|_| shared.get(AGE, || read(&count)))).await;
         assert!(results.into_iter().all(|result| *result.unwrap() == 1));
         assert_eq!(count.load(Ordering::SeqCst), 1);
@@ -116,7 +117,8 @@ mod tests {
 
     #[tokio::test]
     async fn invalidation_discards_cached_and_running_reads() {
-        let (shared, count) = (SharedRead::default(), Arc::new(AtomicUsize::new(0)));
+        let shared = SharedRead::default();
+        let count = Arc::new(AtomicUsize::new(0));
         let before = shared.get(AGE, || read(&count));
         let after = async {
             shared.invalidate();
@@ -129,7 +131,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_dropped_read_is_started_again() {
-        let (shared, count) = (SharedRead::default(), Arc::new(AtomicUsize::new(0)));
+        let shared = SharedRead::default();
+        let count = Arc::new(AtomicUsize::new(0));
         assert!(shared.get(AGE, std::future::pending::<Result<usize>>).now_or_never().is_none());
         assert_eq!(*shared.get(AGE, || read(&count)).await.unwrap(), 1);
     }

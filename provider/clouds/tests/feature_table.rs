@@ -79,7 +79,8 @@ fn table() -> String {
 fn the_feature_table_is_up_to_date() {
     let path = test_support::repository().join("docs/clouds.md");
     let page = std::fs::read_to_string(&path).unwrap();
-    let (before, after) = (page.split_once(START).unwrap().0, page.split_once(END).unwrap().1);
+    let before = page.split_once(START).unwrap().0;
+    let after = page.split_once(END).unwrap().1;
     let expected = format!("{before}{START}\n{}\n\n{END}{after}", table());
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(path, expected).unwrap();

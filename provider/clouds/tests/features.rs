@@ -144,7 +144,8 @@ fn features_select_the_clouds_of_the_program() {
 
 /// Returns the Rust files and manifests below a folder of the repository, with their content in lower case.
 fn sources(folder: &str) -> Vec<(std::path::PathBuf, String)> {
-    let (mut pending, mut files) = (vec![test_support::repository().join(folder)], Vec::new());
+    let mut pending = vec![test_support::repository().join(folder)];
+    let mut files = Vec::new();
     while let Some(path) = pending.pop() {
         if path.is_dir() {
             pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));

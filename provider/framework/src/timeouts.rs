@@ -120,7 +120,9 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
 /// Formats a duration for [`parse_duration`].
 pub fn format_duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
-    let (hours, minutes, rest) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
+    let hours = seconds / 3600;
+    let minutes = seconds / 60 % 60;
+    let rest = seconds % 60;
     let parts = [(hours, "h"), (minutes, "m"), (rest, "s")];
     let parts = parts.iter().filter(|(number, _)| *number > 0);
     let text = parts.fold(String::new(), |text, (number, unit)| format!("{text}{number}{unit}"));

@@ -33,7 +33,8 @@ fn check_nulls(block: &Block, config: &Cty, path: &Path, diagnostics: &mut Diagn
         return;
     }
     for (name, attribute) in &block.attributes {
-        let (value, path) = (config.get(name), path.clone().attribute(name));
+        let value = config.get(name);
+        let path = path.clone().attribute(name);
         if attribute.required && value.is_null() {
             diagnostics.push(
                 Diagnostic::error(format!("`{name}` is required"))

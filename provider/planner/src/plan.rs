@@ -46,7 +46,8 @@ pub fn plan(spec: &Spec, observed: &Observation) -> Result<Plan, Refusal> {
             return Err(Refusal::Endless);
         }
         first_with_quorum = first_with_quorum.or(result.has_quorum().then_some(steps.len()));
-        let (interrupts_api, is_irreversible) = (interrupts_api(&result, &step), is_irreversible(spec, &result, &step));
+        let interrupts_api = interrupts_api(&result, &step);
+        let is_irreversible = is_irreversible(spec, &result, &step);
         predict::apply(spec, &mut result, &step, steps.len());
         steps.push(PlannedStep { step, interrupts_api, is_irreversible });
     }
@@ -127,7 +128,8 @@ fn warnings(before: &Observation, after: &View<'_>) -> Vec<Warning> {
             warnings.insert(Warning::MajorityInZone(machine.zone.clone()));
         }
     }
-    let (had_workers, has_workers) = (zones_with_workers(before), zones_with_workers(after.observed));
+    let had_workers = zones_with_workers(before);
+    let has_workers = zones_with_workers(after.observed);
     let can_scale_up = |zone: &str| after.spec.group_pools.values().any(|pool| pool.zones.get(zone).is_some_and(|it| it.max > 0));
     let emptied = had_workers.difference(&has_workers).filter(|zone| !can_scale_up(zone));
     warnings.extend(emptied.map(|zone| Warning::ZoneWithoutWorkers((*zone).clone())));

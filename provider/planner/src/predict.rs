@@ -42,7 +42,8 @@ pub(crate) fn apply(spec: &Spec, observed: &mut Observation, step: &Step, number
                 let old = observed.groups.extract_if(.., |group| group.pool == *pool && group.zone == *zone).last();
                 let (size, mut nodes) = old.map_or((*size, Vec::new()), |group| (group.size.max(*size), group.nodes));
                 nodes.resize(nodes.len().max(size as usize), Some(*trust));
-                let (pool, zone) = (pool.clone(), zone.clone());
+                let pool = pool.clone();
+                let zone = zone.clone();
                 observed.groups.push(Group { pool, zone, size, has_other_settings: false, launches: Some(*trust), nodes });
             }
         }
@@ -106,7 +107,8 @@ fn return_to_service(machine: &mut Machine) {
 }
 
 fn new_machine(spec: &Spec, new: &NewNode, kubernetes: &Version, number: usize) -> Option<Machine> {
-    let (node, pool) = (&new.node, spec.pool_of(&new.node)?);
+    let node = &new.node;
+    let pool = spec.pool_of(&new.node)?;
     let components = Component::ALL.into_iter().filter(|component| node.is_control_plane() || *component == Component::Kubelet);
     Some(Machine {
         id: MachineId(format!("{node} of step {number}")),

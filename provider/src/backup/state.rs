@@ -86,7 +86,8 @@ pub(super) fn url(id: &MemberId, host: &str) -> Value<String> {
     let RegionId { environment, cloud_region, name } = &id.region;
     // Durable backup stores have TLS.
     let secure = u8::from(cloud_region.descriptor().capabilities.durable_backups.is_supported());
-    let (bucket, region) = (&id.name, (cloud_region.descriptor().bucket_region)(&cloud_region.provider_region));
+    let bucket = &id.name;
+    let region = (cloud_region.descriptor().bucket_region)(&cloud_region.provider_region);
     format!("blobstore://@{host}/{environment}-{name}?bucket={bucket}&region={region}&secure_connection={secure}").into()
 }
 

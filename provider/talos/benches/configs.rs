@@ -44,7 +44,8 @@ fn main() -> ExitCode {
     black_box(generate(&bundle, &cluster, &node).unwrap());
     let mut libraries = Machinery::all();
     let secrets: Vec<Value> = libraries.iter_mut().map(secrets).collect();
-    let (mut ours, mut theirs) = (Vec::new(), vec![(Vec::new(), Vec::new()); libraries.len()]);
+    let mut ours = Vec::new();
+    let mut theirs = vec![(Vec::new(), Vec::new()); libraries.len()];
     // Each round measures all programs, so that the load of the machine affects them equally.
     for _ in 0..ROUNDS {
         let start = Instant::now();

@@ -37,7 +37,8 @@ pub fn steps(from: (&TalosVersion, &KubernetesVersion), to: (&TalosVersion, &Kub
     if from.0 > to.0 || from.1 > to.1 || !is_supported(from) || !is_supported(to) {
         return Vec::new();
     }
-    let (mut talos, mut kubernetes) = (from.0.minor(), from.1.minor());
+    let mut talos = from.0.minor();
+    let mut kubernetes = from.1.minor();
     let mut steps = Vec::new();
     while talos < to.0.minor() || kubernetes < to.1.minor() {
         let (oldest, _) = TalosVersion::kubernetes_minors_of(talos + 1);
@@ -102,15 +103,16 @@ mod tests {
         for talos in TalosVersion::OLDEST_MINOR..=TalosVersion::NEWEST_MINOR {
             let (oldest, newest) = TalosVersion::kubernetes_minors_of(talos);
             for kubernetes in oldest..=newest {
-                let (target, last) =
-                    (TalosVersion::NEWEST_MINOR, TalosVersion::kubernetes_minors_of(TalosVersion::NEWEST_MINOR).1);
+                let target = TalosVersion::NEWEST_MINOR;
+                let last = TalosVersion::kubernetes_minors_of(TalosVersion::NEWEST_MINOR).1;
                 let from = (format!("v1.{talos}.0"), format!("1.{kubernetes}.0"));
                 let to = (format!("v1.{target}.1"), format!("1.{last}.1"));
                 let steps = steps(
                     (&TalosVersion::parse(&from.0).unwrap(), &KubernetesVersion::parse(&from.1).unwrap()),
                     (&TalosVersion::parse(&to.0).unwrap(), &KubernetesVersion::parse(&to.1).unwrap()),
                 );
-                let (mut talos, mut kubernetes) = (talos, kubernetes);
+                let mut talos = talos;
+                let mut kubernetes = kubernetes;
                 for step in steps {
                     match step {
                         Step::Talos(version) => talos = version.minor(),

@@ -241,7 +241,8 @@ fn rotates_cas_and_keeps_those_of_patches() {
 
     let talos = version("v1.14.1");
     let rotated = BUNDLE.with_new_cas().unwrap();
-    let (old, new) = (BUNDLE.ca_certificates(), rotated.ca_certificates());
+    let old = BUNDLE.ca_certificates();
+    let new = rotated.ca_certificates();
     assert!(old.talos != new.talos && old.kubernetes != new.kubernetes && BUNDLE.fingerprint() != rotated.fingerprint());
     let own = base64::engine::general_purpose::STANDARD.encode(BUNDLE.with_new_cas().unwrap().ca_certificates().talos);
     let patch = [Patch::parse(&format!("machine: {{acceptedCAs: [{{crt: {own}}}]}}"), &talos).unwrap()];

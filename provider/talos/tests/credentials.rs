@@ -88,7 +88,8 @@ fn kubeconfig_has_a_valid_client_certificate() {
 #[test]
 fn the_placeholder_key_is_as_long_as_a_real_one() {
     let length = |bundle: &SecretsBundle| bundle.secret_strings().iter().find(|text| text.contains("BEGIN RSA")).unwrap().len();
-    let (placeholder, real) = (length(&SecretsBundle::placeholder().unwrap()), length(&BUNDLE));
+    let placeholder = length(&SecretsBundle::placeholder().unwrap());
+    let real = length(&BUNDLE);
     assert!((real..real + 20).contains(&placeholder), "{placeholder}, {real}");
 }
 

@@ -61,7 +61,8 @@ fn assert_equal(ours: &str, theirs: &str, version: &TalosVersion) {
 /// Shows only the first characters of each line, because values can be keys.
 fn fail_with_difference(ours: &str, theirs: &str) {
     let lines = |text: &str| -> Vec<String> { text.lines().map(|line| line.chars().take(100).collect()).collect() };
-    let (ours, theirs) = (lines(ours), lines(theirs));
+    let ours = lines(ours);
+    let theirs = lines(theirs);
     let only = |a: &[String], b: &[String]| -> Vec<String> { a.iter().filter(|line| !b.contains(line)).cloned().collect() };
     panic!("only ours: {:#?}\nonly theirs: {:#?}", only(&ours, &theirs), only(&theirs, &ours));
 }

@@ -13,7 +13,8 @@ fn messages(patches: &[&str]) -> String {
     let version = TalosVersion::parse("v1.13.9").unwrap();
     let mut text = String::new();
     for patch in patches {
-        let (problems, parsed) = (Patch::problems(patch, &version), Patch::parse(patch, &version));
+        let problems = Patch::problems(patch, &version);
+        let parsed = Patch::parse(patch, &version);
         assert_eq!(problems.is_empty(), parsed.is_ok());
         for problem in problems {
             writeln!(text, "{problem}").unwrap();

@@ -44,7 +44,8 @@ fn compare(machinery: &mut Machinery, config: &str, patches: &[&str]) -> Outcome
     let theirs = machinery.patch(config, patches);
     match (ours, theirs) {
         (Ok(ours), Ok(theirs)) => {
-            let (our_documents, mut their_documents) = (read(&ours), read(&theirs));
+            let our_documents = read(&ours);
+            let mut their_documents = read(&theirs);
             // For a deletion in a document that does not exist, the library creates an empty document.
             their_documents.retain(|document| {
                 let kind = document["kind"][0].as_str().unwrap_or_default();
@@ -87,7 +88,8 @@ fn read(config: &str) -> Vec<Value> {
 
 fn difference(ours: &str, theirs: &str) -> String {
     let lines = |text: &str| -> Vec<String> { text.lines().map(|line| line.chars().take(100).collect()).collect() };
-    let (ours, theirs) = (lines(ours), lines(theirs));
+    let ours = lines(ours);
+    let theirs = lines(theirs);
     let only = |a: &[String], b: &[String]| -> Vec<String> { a.iter().filter(|line| !b.contains(line)).cloned().collect() };
     format!("only ours: {:#?}\nonly theirs: {:#?}", only(&ours, &theirs), only(&theirs, &ours))
 }

@@ -67,7 +67,10 @@ fn recover(contract: u16, role: Role, patches: &[&str]) -> Vec<String> {
 }
 
 fn recovers_random_patches(cases: u64) {
-    let (mut compared, mut skipped, mut two_patches, mut failures) = (0, 0, 0, Vec::new());
+    let mut compared = 0;
+    let mut skipped = 0;
+    let mut two_patches = 0;
+    let mut failures = Vec::new();
     for minor in 8..=14 {
         let fields = Fields::new(minor);
         for (contract, role) in [(8, Role::ControlPlane), (minor, Role::ControlPlane), (minor, Role::Worker)] {

@@ -114,7 +114,8 @@ fn provider(shell: &Shell, args: &Args, platforms: &[Platform], license: Entry<'
         files.insert(format!("{PROVIDER}_{VERSION}_{platform}.zip"), archive::zip(&entries, args.compression)?);
     }
     files.insert(format!("{PROVIDER}_{VERSION}_manifest.json"), REGISTRY_MANIFEST.into());
-    let (name, checksums) = (names::provider_checksums(), checksums(&files));
+    let name = names::provider_checksums();
+    let checksums = checksums(&files);
     if let Some(key) = &args.key {
         files.insert(format!("{name}.sig"), signature::sign(shell, key, &checksums)?);
     }

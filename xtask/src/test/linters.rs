@@ -18,7 +18,8 @@ pub(super) fn clippy(sh: &Shell) -> Result<()> {
 
 pub(super) fn terraform(sh: &Shell) -> Result<()> {
     cmd!(sh, "terraform fmt -check -diff -recursive examples terraform").quiet().env_remove("TF_CLI_CONFIG_FILE").run()?;
-    let (tflint, settings) = (sh.current_dir().join(".build/bin/tflint"), sh.current_dir().join("terraform/.tflint.hcl"));
+    let tflint = sh.current_dir().join(".build/bin/tflint");
+    let settings = sh.current_dir().join("terraform/.tflint.hcl");
     let _folder = sh.push_dir("terraform");
     Ok(cmd!(sh, "{tflint} --recursive --config {settings} --minimum-failure-severity=notice").quiet().run()?)
 }

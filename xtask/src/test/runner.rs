@@ -155,10 +155,12 @@ impl<'a> Run<'a> {
     }
 
     fn flux_live(&self) -> Result<()> {
-        let (sh, root) = (self.sh, self.sh.current_dir());
+        let sh = self.sh;
+        let root = self.sh.current_dir();
         let definitions = flux::schemas(sh)?.join("crd-manifests");
         let run = |repository: &std::path::Path, clusters: &str| {
-            let (root, flags) = (&root, ["-test.v", "-test.timeout=30m", "-clusters", clusters]);
+            let root = &root;
+            let flags = ["-test.v", "-test.timeout=30m", "-clusters", clusters];
             let test = cmd!(sh, ".build/bin/flux-live {flags...} -repository {repository} -build {root}/.build");
             test.arg("-definitions").arg(&definitions).quiet().run()
         };
@@ -170,7 +172,8 @@ impl<'a> Run<'a> {
     }
 
     fn go_tests(&self, GoTests { folder, program, skip }: GoTests) -> Result<()> {
-        let (program, plugin) = (Toolbox::new(self.sh).program(program), built(self.sh, "flux-inferadb"));
+        let program = Toolbox::new(self.sh).program(program);
+        let plugin = built(self.sh, "flux-inferadb");
         let _folder = self.sh.push_dir(format!("acceptance-tests/tools/{folder}"));
         Ok(cmd!(self.sh, "{program} -test.timeout=30m -test.skip={skip}").env("FLUX_INFERADB_CLI", plugin).quiet().run()?)
     }
@@ -217,7 +220,8 @@ mod tests {
     #[test]
     fn a_missing_tool_is_listed_elsewhere() {
         let sh = without_programs("");
-        let (mut run, mut report) = (Run::new(&sh, "--workspace", &[], None), Report::default());
+        let mut run = Run::new(&sh, "--workspace", &[], None);
+        let mut report = Report::default();
         run.obtain(&[Optional::Shellcheck]).unwrap();
         run.step_with(Optional::Shellcheck, &mut report, "scripts", || panic!("it cannot run"));
         assert_eq!(report.to_string(), "── summary\nnot run  scripts: needs shellcheck\n");
@@ -232,7 +236,8 @@ mod tests {
 
     #[test]
     fn starts_no_suite_that_would_end_after_the_deadline() {
-        let (sh, mut report) = (without_programs(""), Report::default());
+        let sh = without_programs("");
+        let mut report = Report::default();
         Run::new(&sh, "--workspace", &[], Some(Instant::now())).suites(&[&SUITES[2]], &mut report);
         assert_eq!(report.to_string(), "── summary\nnot run  suite flux-full: no time left\n");
     }

@@ -52,7 +52,8 @@ impl<'s> Services<'s> {
         let folder =
             self.engine.insert(tempfile::Builder::new().prefix("inferadb-docker-").tempdir_in("/tmp")?).path().to_owned();
         run_quietly(cmd!(sh, "{ENGINE}/start.sh {folder}"))?;
-        let (host, world) = (format!("unix://{}/docker.sock", folder.display()), folder.join("world"));
+        let host = format!("unix://{}/docker.sock", folder.display());
+        let world = folder.join("world");
         let log = File::create(folder.join("nodes.log"))?;
         self.processes.push(Command::new(built(sh, "container-nodes")).arg(world.join("nodes.sock")).stderr(log).spawn()?);
         run_quietly(cmd!(sh, "{ENGINE}/images.sh {host} .build/docker-images"))?;

@@ -39,7 +39,8 @@ impl<'s> Module<'s> {
 
     /// Runs `go build` or `go test -c`. Without optimization and with fewer garbage collections, that takes 60 % of the time.
     pub(super) fn compile(&self, command: &[&str], package: &str, output: &Path, optimize: bool) -> Result<()> {
-        let (folder, version) = (&self.folder, self.version(package)?);
+        let folder = &self.folder;
+        let version = self.version(package)?;
         let compiler = if optimize { "all=" } else { "all=-dwarf=false -l" };
         let linker = format!("-s -w {}", version_flags(package, &version));
         let go = cmd!(

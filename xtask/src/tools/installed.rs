@@ -46,7 +46,8 @@ pub(crate) fn find(sh: &Shell, name: &str) -> Option<PathBuf> {
 
 /// Returns a program on `PATH` if its version fits. `pinned` is the version that would be compiled.
 pub(super) fn fitting(sh: &Shell, name: &str, installed: &Installed, pinned: &str) -> Option<PathBuf> {
-    let (program, arguments) = (find(sh, name)?, installed.arguments);
+    let program = find(sh, name)?;
+    let arguments = installed.arguments;
     let printed = cmd!(sh, "{program} {arguments...}").ignore_stderr().read().ok()?;
     fits(installed.fit, &printed, pinned).then_some(program)
 }
@@ -74,7 +75,8 @@ mod tests {
     fn ci_stops_at_once_with_the_name_of_a_missing_program() {
         let sh = Shell::new().unwrap();
         sh.change_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."));
-        let (bash, failing) = (find(&sh, "bash").unwrap(), find(&sh, "false").unwrap());
+        let bash = find(&sh, "bash").unwrap();
+        let failing = find(&sh, "false").unwrap();
         let names: Vec<&str> = REQUIRED.iter().map(|(name, _)| *name).chain(["cargo", "make"]).collect();
         for hidden in &names {
             let folder = tempfile::tempdir().unwrap();

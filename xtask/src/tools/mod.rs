@@ -73,7 +73,8 @@ impl<'s> Toolbox<'s> {
     /// Does nothing if the tool is there and its inputs have not changed. Waits if another process is providing it.
     pub(crate) fn provide(&self, name: &str) -> Result<()> {
         let tool = TOOLS.iter().find(|tool| tool.name == name).with_context(|| format!("there is no tool `{name}`"))?;
-        let (target, stamp) = (self.folder.join(tool.path()), self.sh.create_dir(self.folder.join("stamps"))?.join(name));
+        let target = self.folder.join(tool.path());
+        let stamp = self.sh.create_dir(self.folder.join("stamps"))?.join(name);
         self.sh.create_dir(self.folder.join("bin"))?;
         let lock = File::create(stamp.with_extension("lock"))?;
         lock.lock()?;
@@ -132,7 +133,8 @@ impl<'s> Toolbox<'s> {
     }
 
     fn build(&self, tool: &Tool, target: &Path) -> Result<()> {
-        let (sh, name) = (self.sh, tool.name);
+        let sh = self.sh;
+        let name = tool.name;
         println!("Preparing {name} in .build (once)");
         if !matches!(tool.source, Source::Cargo { .. } | Source::Hashicorp { .. }) {
             require(sh, &["go"])?;
@@ -175,7 +177,8 @@ impl<'s> Toolbox<'s> {
 
     /// Returns the program that `terraform init` installs.
     fn download_provider(&self, name: &str, file: &str) -> Result<PathBuf> {
-        let (sh, folder) = (self.sh, self.folder.join(format!("hashicorp-{name}")));
+        let sh = self.sh;
+        let folder = self.folder.join(format!("hashicorp-{name}"));
         let versions = sh.read_file(file)?;
         let constraint = versions.split_once(&format!("\"hashicorp/{name}\"")).and_then(|(_, rest)| rest.split('"').nth(1));
         let constraint = constraint.with_context(|| format!("{file} has no version of hashicorp/{name}"))?;
@@ -198,7 +201,8 @@ mod tests {
 
     /// Returns a repository that pins kustomize v5.8.1, with this version on `PATH`, and no Go.
     fn with_kustomize(version: &str) -> (Shell, tempfile::TempDir) {
-        let (sh, folder) = (Shell::new().unwrap(), tempfile::tempdir().unwrap());
+        let sh = Shell::new().unwrap();
+        let folder = tempfile::tempdir().unwrap();
         sh.change_dir(folder.path());
         sh.write_file("acceptance-tests/tools/kustomize/go.mod", "require sigs.k8s.io/kustomize/kustomize/v5 v5.8.1\n").unwrap();
         sh.write_file("xtask/src/tools/go.rs", "").unwrap();

@@ -65,7 +65,8 @@ impl Place<'_> {
     fn find(&self, text: &str, version: &Version) -> Result<Vec<Range<usize>>> {
         match self {
             Self::Key(_, path) => {
-                let (ranges, whole) = (yaml::find(text, path)?, Regex::new(&format!("^{VERSION}$"))?);
+                let ranges = yaml::find(text, path)?;
+                let whole = Regex::new(&format!("^{VERSION}$"))?;
                 for value in ranges.iter().map(|range| &text[range.clone()]) {
                     ensure!(whole.is_match(value), "`{path}` is `{value}`, which is not a version. Change it by hand.");
                 }

@@ -33,14 +33,17 @@ fn files_of(manager: &Json) -> Vec<String> {
 fn found_by_regex(manager: &Json) -> Vec<Dependency> {
     let mut found = Vec::new();
     for pattern in list(&manager["matchStrings"]) {
-        let (regex, before) = (Regex::new(pattern.as_str().unwrap()).unwrap(), found.len());
+        let regex = Regex::new(pattern.as_str().unwrap()).unwrap();
+        let before = found.len();
         for file in files_of(manager) {
             for groups in regex.captures_iter(&read(&file)) {
                 let field = |name: &str| {
                     let group = groups.name(name).map(|group| group.as_str());
                     group.or_else(|| manager[format!("{name}Template")].as_str()).unwrap().to_owned()
                 };
-                let (datasource, name, version) = (field("datasource"), field("depName"), field("currentValue"));
+                let datasource = field("datasource");
+                let name = field("depName");
+                let version = field("currentValue");
                 found.push(Dependency { file: file.clone(), datasource, name, version });
             }
         }
@@ -66,7 +69,8 @@ fn found_by_flux_manager(manager: &Json) -> Vec<Dependency> {
             }));
         };
         for object in serde_saphyr::from_multiple::<Json>(&text).unwrap() {
-            let (spec, chart) = (&object["spec"], &object["spec"]["chart"]["spec"]);
+            let spec = &object["spec"];
+            let chart = &object["spec"]["chart"]["spec"];
             let url = |prefix: &str| spec["url"].as_str().and_then(|url| url.strip_prefix(prefix));
             add("docker", url("oci://"), &spec["ref"]["tag"]);
             add("github-tags", url("https://github.com/").and(object["metadata"]["name"].as_str()), &spec["ref"]["tag"]);
@@ -109,7 +113,8 @@ fn updates_the_tree_and_versions_yaml_together() {
     let pins = pins();
     let (listed, used): (Vec<_>, Vec<_>) = dependencies(&config).into_iter().partition(|it| it.file == "versions.yaml");
     let used = used.into_iter().filter(|it| pins.iter().any(|pin| pin.file == it.file && pin.version == it.version));
-    let (listed, used): (BTreeSet<_>, BTreeSet<_>) = (listed.into_iter().map(update).collect(), used.map(update).collect());
+    let listed: BTreeSet<_> = listed.into_iter().map(update).collect();
+    let used: BTreeSet<_> = used.map(update).collect();
     let alone: Vec<_> = listed.symmetric_difference(&used).collect();
     assert!(alone.is_empty(), "correct the `# renovate:` comments in versions.yaml for {alone:#?}");
 }

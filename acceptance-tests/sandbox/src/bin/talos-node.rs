@@ -111,7 +111,8 @@ fn accept(listener: &TcpListener, id: &str, port: u16) {
 fn relay(outside: &TcpStream, id: &str, port: u16) -> io::Result<()> {
     let mut world = connect()?;
     writeln!(world, "connect {id} {port}")?;
-    let (mut from_outside, mut to_world) = (outside.try_clone()?, world.try_clone()?);
+    let mut from_outside = outside.try_clone()?;
+    let mut to_world = world.try_clone()?;
     thread::spawn(move || {
         let _ = io::copy(&mut from_outside, &mut to_world);
         let _ = to_world.shutdown(Shutdown::Write);

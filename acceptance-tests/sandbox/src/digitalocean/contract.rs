@@ -66,7 +66,8 @@ impl Contract {
 
     /// Checks a value, and returns the fields that the schema and its matching parts name.
     fn known_fields<'a>(&'a self, schema: &'a Json, value: &Json) -> Checked<BTreeSet<&'a str>> {
-        let (schema, mut known) = (self.resolve(schema), BTreeSet::new());
+        let schema = self.resolve(schema);
+        let mut known = BTreeSet::new();
         if value.is_null() && schema["nullable"] == true {
             return Ok(known);
         }

@@ -67,7 +67,8 @@ impl Server {
     }
 
     async fn api(&self, parts: &Parts, query: &Query, body: &[u8]) -> Handled {
-        let (method, body) = (parts.method.as_str(), &serde_json::from_slice::<Json>(body).unwrap_or_default());
+        let method = parts.method.as_str();
+        let body = &serde_json::from_slice::<Json>(body).unwrap_or_default();
         let route = api::route(method, parts.uri.path());
         let path = route.as_ref().map_or(parts.uri.path(), |(route, _)| route.path);
         let id = route.as_ref().and_then(|(_, ids)| ids.last());

@@ -33,7 +33,8 @@ pub(super) fn records(state: &mut State, request: &Request, key: &str) -> Outcom
 pub(super) fn change(state: &mut State, request: &Request, key: &str) -> Outcome {
     check_zone(key)?;
     let key_of = |record: &Json| format!("rrsets/{} {}", text(&record["name"]), text(&record["type"]));
-    let (deletions, additions) = (items(&request.body["deletions"]), items(&request.body["additions"]));
+    let deletions = items(&request.body["deletions"]);
+    let additions = items(&request.body["additions"]);
     require(deletions.len() + additions.len() > 0, "The 'entity.change' parameter is required but was missing.")?;
     let mut objects = state.objects.clone();
     for record in deletions {
@@ -44,7 +45,8 @@ pub(super) fn change(state: &mut State, request: &Request, key: &str) -> Outcome
     }
     for record in additions {
         require(format!(".{}", text(&record["name"])).ends_with(&format!(".{DOMAIN}")), "The name is not in the zone.")?;
-        let (values, is_address) = (items(&record["rrdatas"]), |value: &Json| text(value).parse::<Ipv4Addr>().is_ok());
+        let values = items(&record["rrdatas"]);
+        let is_address = |value: &Json| text(value).parse::<Ipv4Addr>().is_ok();
         require(!values.is_empty() && (record["type"] != "A" || values.iter().all(is_address)), "Invalid value for 'rrdata'.")?;
         if objects.insert(key_of(record), record.clone()).is_some() {
             return Err(Refusal::exists(&key_of(record)));

@@ -13,10 +13,13 @@ static TERM: LazyLock<Option<Regex>> =
 /// Returns the objects that match.
 pub(super) fn apply(filter: &str, objects: Vec<Json>) -> Outcome<Vec<Json>> {
     let invalid = || Refusal::invalid(format!("Invalid list filter expression '{filter}'."));
-    let (mut rest, mut uses_patterns, mut clauses) = (filter, None, Vec::<Vec<_>>::new());
+    let mut rest = filter;
+    let mut uses_patterns = None;
+    let mut clauses = Vec::<Vec<_>>::new();
     while !rest.is_empty() {
         let term = TERM.as_ref().and_then(|term| term.captures(rest)).ok_or_else(invalid)?;
-        let (operator, value) = (term[3].trim(), term[4].trim_matches(['"', '\'']));
+        let operator = term[3].trim();
+        let value = term[4].trim_matches(['"', '\'']);
         let is_pattern = ["eq", "ne"].contains(&operator);
         // Disc, `instances.list`.
         require(*uses_patterns.get_or_insert(is_pattern) == is_pattern, "The two types of filter expressions cannot be mixed.")?;

@@ -35,7 +35,8 @@ fn check_etag(secret: &Json, given: &str) -> Outcome<()> {
 }
 
 pub(super) fn create(state: &mut State, request: &Request, _: &str) -> Outcome {
-    let (id, mut secret) = (request.parameter("secretId"), request.body.clone());
+    let id = request.parameter("secretId");
+    let mut secret = request.body.clone();
     require((1..=255).contains(&id.len()) && has_only(id, "-_"), "The secret ID does not match the expected format.")?;
     require(fields(&secret["replication"]).count() == 1, "Secret.replication must be specified.")?;
     merge(&mut secret, &json!({ "name": format!("projects/{PROJECT_NUMBER}/secrets/{id}"), "createTime": now() }));
@@ -63,7 +64,8 @@ pub(super) fn delete(state: &mut State, request: &Request, key: &str) -> Outcome
 }
 
 pub(super) fn add_version(state: &mut State, request: &Request, key: &str) -> Outcome {
-    let (name, payload) = (text(&state.get(key)?["name"]).to_owned(), &request.body["payload"]);
+    let name = text(&state.get(key)?["name"]).to_owned();
+    let payload = &request.body["payload"];
     let fits = STANDARD.decode(text(&payload["data"])).is_ok_and(|data| (1..=64 << 10).contains(&data.len()));
     require(fits, "The payload must be base64, not empty, and no larger than 64KiB.")?;
     let versions = state.hidden.versions.entry(key.to_owned()).or_default();

@@ -108,7 +108,8 @@ fn admit(state: &mut State, service: &'static str, request: &Request) -> Outcome
     if ["POST", "PUT"].contains(&request.method.as_str()) && !has_length {
         return Err(Refusal::new(411, "lengthRequired", "POST and PUT requests require a Content-length header."));
     }
-    let ((limit, window), calls) = (state.config.rate_limit, state.hidden.recent_calls.entry(service).or_default());
+    let (limit, window) = state.config.rate_limit;
+    let calls = state.hidden.recent_calls.entry(service).or_default();
     calls.retain(|call| call.elapsed() < window);
     if calls.len() >= limit {
         return Err(throttled(service));

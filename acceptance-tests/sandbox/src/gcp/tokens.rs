@@ -76,7 +76,8 @@ fn verify(token: &str, keys: &str) -> Option<Json> {
     let parse = |part: &str| serde_json::from_slice::<Json>(&decode(part)?).ok();
     let (signed, signature) = token.rsplit_once('.')?;
     let (header, claims) = signed.split_once('.')?;
-    let (header, keys) = (parse(header)?, keys.parse::<Json>().ok()?);
+    let header = parse(header)?;
+    let keys = keys.parse::<Json>().ok()?;
     let key = items(&keys["keys"]).iter().find(|key| key["kid"] == header["kid"])?;
     let key = RsaPublicKeyComponents { n: decode(text(&key["n"]))?, e: decode(text(&key["e"]))? };
     key.verify(&RSA_PKCS1_2048_8192_SHA256, signed.as_bytes(), &decode(signature)?).ok()?;

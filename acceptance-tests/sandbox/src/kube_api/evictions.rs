@@ -82,7 +82,9 @@ fn covers(budget: &Json, pod: &Json) -> bool {
 fn remaining_disruptions(name: &str, budget: &Json, pod: &Json) -> Result<u64, StatusError> {
     let status = &budget["status"];
     let number = |field: &str| status[field].as_u64().unwrap_or_default();
-    let (allowed, healthy, desired) = (number("disruptionsAllowed"), number("currentHealthy"), number("desiredHealthy"));
+    let allowed = number("disruptionsAllowed");
+    let healthy = number("currentHealthy");
+    let desired = number("desiredHealthy");
     if !objects::is_ready(pod)
         && (budget["spec"]["unhealthyPodEvictionPolicy"] == "AlwaysAllow" || (desired > 0 && healthy >= desired))
     {

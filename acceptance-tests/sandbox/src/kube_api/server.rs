@@ -58,7 +58,9 @@ pub async fn serve(
         listeners.push(TcpListener::bind((*address, PORT)).await.map_err(named)?);
     }
     for listener in listeners {
-        let (cluster, tls, stop) = (Arc::clone(&cluster), Arc::clone(&tls), stop.clone());
+        let cluster = Arc::clone(&cluster);
+        let tls = Arc::clone(&tls);
+        let stop = stop.clone();
         let version = Arc::clone(&version);
         tokio::spawn(async move {
             loop {
@@ -67,9 +69,11 @@ pub async fn serve(
                     accepted = listener.accept() => accepted,
                 };
                 let Ok((stream, _)) = accepted else { continue };
-                let (cluster, version) = (Arc::clone(&cluster), Arc::clone(&version));
+                let cluster = Arc::clone(&cluster);
+                let version = Arc::clone(&version);
                 let connection = Connection { cluster, version, stop: stop.child_token(), user: None };
-                let (tls, stop) = (Arc::clone(&tls), connection.stop.clone());
+                let tls = Arc::clone(&tls);
+                let stop = connection.stop.clone();
                 tokio::spawn(async move {
                     tokio::select! {
                         biased;

@@ -153,7 +153,8 @@ const ORGANIZATION: [u64; 4] = [2, 5, 4, 10];
 
 /// Separates names and addresses.
 pub(crate) fn split_sans(sans: &[String]) -> (Vec<String>, Vec<IpAddr>) {
-    let (mut names, mut addresses) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut addresses = Vec::new();
     for san in sans {
         match san.parse::<IpAddr>() {
             Ok(address) => addresses.push(address),

@@ -33,7 +33,9 @@ pub(crate) fn open<F>(
     };
     for address in addresses {
         let address = (runtime.listen_address(address), port);
-        let (is_open, serve, id) = (is_open.clone(), serve.clone(), id.to_owned());
+        let is_open = is_open.clone();
+        let serve = serve.clone();
+        let id = id.to_owned();
         let runtime = Arc::clone(runtime);
         Arc::clone(&runtime).spawn(&id.clone(), async move {
             // A powered-off node is not closed: its connections hang.

@@ -12,7 +12,8 @@ pub(crate) fn minor(version: &str) -> u32 {
 /// Whether Talos supports a version of Kubernetes: v1.8 supports 1.26 to 1.31, and each later one starts and ends a minor version
 /// later (`pkg/machinery/compatibility` of Talos). Invalid versions count as supported.
 pub(crate) fn supports_kubernetes(talos: &str, kubernetes: &str) -> bool {
-    let (talos, kubernetes) = (minor(talos), minor(kubernetes));
+    let talos = minor(talos);
+    let kubernetes = minor(kubernetes);
     talos == u32::MAX || kubernetes == u32::MAX || (talos + 18..=talos + 23).contains(&kubernetes)
 }
 
@@ -63,14 +64,16 @@ pub(crate) fn is_released(version: &str) -> bool {
 /// Returns the error of an installer that does not support the version that the node runs (`UpgradeableFrom` in
 /// `pkg/machinery/compatibility/talos_version.go`).
 pub(crate) fn check_upgrade(host: &str, installer: &str) -> Result<(), String> {
-    let (host_minor, minor) = (minor(host), minor(installer));
+    let host_minor = minor(host);
+    let minor = minor(installer);
     // v1.8 supports v1.5, v1.9 and v1.10 support v1.8, and each later version the previous two.
     let oldest = match minor {
         0..=8 => 5,
         9..=10 => 8,
         _ => minor - 2,
     };
-    let (host, installer) = (host.trim_start_matches('v'), installer.trim_start_matches('v'));
+    let host = host.trim_start_matches('v');
+    let installer = installer.trim_start_matches('v');
     if host_minor < oldest {
         return Err(format!("pre-flight checks failed: host version {host} is too old to upgrade to Talos {installer}"));
     }

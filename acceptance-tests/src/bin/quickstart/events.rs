@@ -142,7 +142,8 @@ mod tests {
     use super::*;
 
     fn call(plane: Plane, service: &str, action: &str, detail: Json) -> Call {
-        let (service, action) = (service.to_owned(), action.to_owned());
+        let service = service.to_owned();
+        let action = action.to_owned();
         Call { number: 1, plane, service, action, detail, outcome: Outcome::Ok, at: Duration::ZERO }
     }
 

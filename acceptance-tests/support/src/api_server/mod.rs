@@ -30,7 +30,8 @@ impl ApiServer {
     pub fn start(folder: TempDir, options: &[(&str, &str)]) -> Self {
         let path = |name: &str| folder.path().join(name);
         let [store, peers, port] = free_ports();
-        let (store, peers) = (format!("http://127.0.0.1:{store}"), format!("http://127.0.0.1:{peers}"));
+        let store = format!("http://127.0.0.1:{store}");
+        let peers = format!("http://127.0.0.1:{peers}");
         let mut etcd = Command::new(program("etcd"));
         etcd.arg("--data-dir").arg(path("etcd")).args(["--unsafe-no-fsync", "--log-level", "warn"]);
         etcd.args(["--listen-client-urls", &store, "--advertise-client-urls", &store]);

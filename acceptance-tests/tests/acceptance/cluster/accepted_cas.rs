@@ -19,7 +19,8 @@ use crate::harness::world::World;
 
 /// Returns an operation with the client certificates of `own`, which also trusts the servers of `other`.
 fn operation(own: &SecretsBundle, other: &SecretsBundle, api_server: &str) -> Operation<'static> {
-    let (lifetime, cas) = (time::Duration::hours(1), other.ca_certificates());
+    let lifetime = time::Duration::hours(1);
+    let cas = other.ca_certificates();
     let talos = Identity::talos_admin(own, lifetime).unwrap().also_trusting(&cas.talos).unwrap();
     let kubernetes = Identity::kubernetes_admin(own, lifetime).unwrap().also_trusting(&cas.kubernetes).unwrap();
     Operation {
@@ -36,13 +37,16 @@ async fn workers_accept_the_cas_that_trustd_had_when_they_last_asked(kind: Kind)
     let world = World::start().await;
     let workspace = world.workspace(kind, &world.cluster().with_cluster(|it| (it.control_plane, it.workers) = (1, 1)));
     workspace.apply().await.unwrap().succeeds();
-    let (nodes, state) = (world.nodes().unwrap(), cluster(&workspace).await);
+    let nodes = world.nodes().unwrap();
+    let state = cluster(&workspace).await;
     let field = |node: &str, name: &str| state["nodes"][node][name].as_str().unwrap().to_owned();
-    let (leader, worker) = (field("control-plane-0", "private_ip"), field("general-0", "private_ip"));
+    let leader = field("control-plane-0", "private_ip");
+    let worker = field("general-0", "private_ip");
     let config = |node: &str| nodes.config(&field(node, "instance_id")).unwrap();
     let old = SecretsBundle::from_machine_config(config("control-plane-0").as_bytes()).unwrap();
     let new = old.with_new_cas().unwrap();
-    let (as_old, as_new) = (|| operation(&old, &new, &leader), || operation(&new, &old, &leader));
+    let as_old = || operation(&old, &new, &leader);
+    let as_new = || operation(&new, &old, &leader);
     let set = async |node: &str, issuing: &SecretsBundle, accepted: Option<&SecretsBundle>| {
         let config = MachineConfig::parse(&config(node), &TalosVersion::parse("v1.14.1").unwrap()).unwrap();
         let config = config.with_cas(issuing, accepted.map(SecretsBundle::ca_certificates).as_slice());

@@ -66,11 +66,9 @@ async fn data_sources_read_what_another_configuration_manages(kind: Kind) {
     let owner = world.workspace(kind, &configuration);
     owner.apply().await.unwrap().succeeds();
     let attributes = async |address: &str| owner.attributes(address).await.unwrap();
-    let (region, cluster, backup) = (
-        attributes("inferadb_region.nyc1").await,
-        attributes("inferadb_cluster.demo").await,
-        attributes("inferadb_fdb_backup.demo").await,
-    );
+    let region = attributes("inferadb_region.nyc1").await;
+    let cluster = attributes("inferadb_cluster.demo").await;
+    let backup = attributes("inferadb_fdb_backup.demo").await;
 
     let other = world.workspace(kind, &configuration);
     other.write("main.tf", &reader(&configuration, backup["name"].as_str().unwrap())).unwrap();

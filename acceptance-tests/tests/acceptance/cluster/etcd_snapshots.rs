@@ -233,7 +233,8 @@ async fn a_resumed_restore_keeps_the_new_nodes_of_a_spot_pool(kind: Kind) {
     let refusal = Fault::Refuse { code: "UnauthorizedOperation".to_owned(), message: "Not now".to_owned() };
     world.ledger().inject(finish, Injection::Fault(refusal), Some(1));
     workspace.apply().await.unwrap().fails().says(&["Not now"]);
-    let (machines, names) = (world.inventory().await.machines(), assertions::node_objects(&workspace).await);
+    let machines = world.inventory().await.machines();
+    let names = assertions::node_objects(&workspace).await;
     assert_eq!((machines.len(), names.len()), (2, 2), "the nodes of the old cluster are gone");
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();

@@ -141,7 +141,8 @@ async fn creates_and_imports(kind: Kind, encrypts_disks: bool) {
     let second = first.copy().unwrap();
     import_region_and_cluster(&second).await;
     second.plan().await.unwrap().is_empty_plan();
-    let (created, imported) = (cluster(&first).await, cluster(&second).await);
+    let created = cluster(&first).await;
+    let imported = cluster(&second).await;
     assert_eq!((&imported["extensions"], &imported["schematic_id"]), (&created["extensions"], &created["schematic_id"]));
     finish(&world, &second).await;
 }
@@ -278,7 +279,8 @@ async fn installs_no_node_again_after_the_provider_was_killed(kind: Kind) {
     let second = Matcher::node("install").on(&existing["control-plane-1"]);
     world.kill_provider_at(&workspace, second).await;
     let finished = &existing["control-plane-0"];
-    let (before, boots) = (world.ledger().newest(), world.nodes().unwrap().boots(finished));
+    let before = world.ledger().newest();
+    let boots = world.nodes().unwrap().boots(finished);
     workspace.apply().await.unwrap().succeeds();
     assert!(!installed_after(&world, before).contains(finished), "a node with the extension was installed again");
     assert_eq!(world.nodes().unwrap().boots(finished), boots, "a node with the extension was rebooted");

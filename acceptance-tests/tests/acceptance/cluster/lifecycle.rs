@@ -149,7 +149,8 @@ async fn applies_large_manifests_before_the_bootstrap(kind: Kind) {
         let matches = |call: &&Call| Matcher::talos(action).matches(call) && was_applied(call);
         calls.iter().filter(matches).map(|call| call.number).collect::<Vec<_>>()
     };
-    let (applied, bootstrapped) = (at("ApplyConfiguration"), at("Bootstrap"));
+    let applied = at("ApplyConfiguration");
+    let bootstrapped = at("Bootstrap");
     assert!(applied.iter().filter(|n| **n < bootstrapped[0]).count() >= 3, "{applied:?}, bootstrapped at {bootstrapped:?}");
     let configs = world.nodes().unwrap().configs();
     assert!(configs.iter().any(|config| config.contains("inlineManifests")), "no node has the manifest");

@@ -208,7 +208,8 @@ async fn deregisters_a_worker_before_it_terminates_it(kind: Kind) {
 
     let calls = world.ledger().calls_after(before);
     let last = |action: &str| -> &Call { calls.iter().rfind(|call| call.action == action).unwrap() };
-    let (deregistered, terminated) = (last("DeregisterTargets"), last("TerminateInstances"));
+    let deregistered = last("DeregisterTargets");
+    let terminated = last("TerminateInstances");
     assert!(
         terminated.at >= deregistered.at + DRAINING,
         "deregistered at {:?}, terminated at {:?}",

@@ -51,7 +51,8 @@ async fn an_abandoned_restore_leaves_the_snapshots_alone(kind: Kind) {
     let world = World::start().await;
     let (workspace, key) = upgraded(&world, kind).await;
     let destroy = ["destroy", "-auto-approve", "-target=inferadb_cluster.demo"];
-    let (empty, (folder, _)) = (one_node(&world, "1.35.4"), key.rsplit_once('/').unwrap());
+    let empty = one_node(&world, "1.35.4");
+    let (folder, _) = key.rsplit_once('/').unwrap();
     let writes = || {
         let calls = world.ledger().calls().into_iter().filter(|call| ["PutObject", "UploadPart"].contains(&call.action.as_str()));
         calls.filter(|call| call.detail.to_string().contains(folder)).count()

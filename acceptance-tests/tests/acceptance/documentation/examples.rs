@@ -61,7 +61,8 @@ mod with_hashicorp_kubernetes {
         };
         let workspace = world.workspace(kind, &world.region());
         install_provider(&workspace);
-        let (reference, guide) = ("ephemeral-resources/kubeconfig.md", "guides/cluster-access.md");
+        let reference = "ephemeral-resources/kubeconfig.md";
+        let guide = "guides/cluster-access.md";
         for (step, page) in [("create", reference), ("update", reference), ("guide", guide)] {
             write(&workspace, &tagged(step), page);
             workspace.apply().await.unwrap().succeeds();

@@ -98,7 +98,8 @@ fn normalize(output: &[String]) -> Vec<String> {
 
 /// Returns whether a guide shows this output.
 fn is_shown(shown: &[String], output: &[String]) -> bool {
-    let (shown, output) = (normalize(shown), normalize(output));
+    let shown = normalize(shown);
+    let output = normalize(output);
     let mut parts = shown.split(|line| line.trim() == "…");
     let Some(mut rest) = parts.next().and_then(|start| output.strip_prefix(start)) else { return false };
     let mut parts: Vec<&[String]> = parts.collect();

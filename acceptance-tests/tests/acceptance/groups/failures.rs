@@ -17,7 +17,8 @@ use crate::harness::world::World;
 #[acceptance(slow)]
 async fn resumes_a_group_after_kills(kind: Kind) {
     let world = World::start().await;
-    let (without, with) = (cluster(&world, &[]), cluster(&world, &[&pool("spot", &["count = 1", ONE_ZONE, "spot {}"])]));
+    let without = cluster(&world, &[]);
+    let with = cluster(&world, &[&pool("spot", &["count = 1", ONE_ZONE, "spot {}"])]);
     let workspace = world.workspace(kind, &with);
     let assert_one_group = async |place: &str, created: usize| {
         workspace.plan().await.unwrap().is_empty_plan();
@@ -32,7 +33,8 @@ async fn resumes_a_group_after_kills(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     assert_one_group("in a new cluster", 1).await;
 
-    let (ec2, scaling) = (|action| Matcher::cloud("ec2", action), |action| Matcher::cloud("autoscaling", action));
+    let ec2 = |action| Matcher::cloud("ec2", action);
+    let scaling = |action| Matcher::cloud("autoscaling", action);
     let points = [
         ec2("DescribeLaunchTemplates"),
         ec2("CreateTags").with("Tag.1.Key", "inferadb.com/groups"),
@@ -142,7 +144,8 @@ async fn keeps_an_old_node_if_the_autoscaler_gives_up_on_its_replacement(kind: K
     workspace.plan().await.unwrap().has_changes().warns(&["Change the share of Spot Instances in pool elastic"]);
 
     world.aws().aws().refuse_spot_instances(Some("InsufficientInstanceCapacity - There is no Spot capacity available."));
-    let ((detached, was_detached), (shrunk, was_shrunk)) = (oneshot::channel(), oneshot::channel());
+    let (detached, was_detached) = oneshot::channel();
+    let (shrunk, was_shrunk) = oneshot::channel();
     world.ledger().on_answer(Matcher::action("DetachInstances"), false, move |_| async move {
         detached.send(()).unwrap();
         was_shrunk.await.unwrap();

@@ -108,7 +108,8 @@ async fn creates_changes_and_destroys_pools(kind: Kind) {
     assert_eq!(hooks, "300");
 
     // A patch replaces the nodes of a pool that also loses a zone. A lower `max` deletes a node.
-    let (old, scaled) = (instances(&world, "spot").await, instances(&world, "elastic").await);
+    let old = instances(&world, "spot").await;
+    let scaled = instances(&world, "elastic").await;
     add_pods(&world, &old.union(&scaled).cloned().collect());
     let elastic = pool("elastic", &[ONE_ZONE, labels, &autoscaling(0, 1)]);
     let third = cluster(&world, &["tags = { new = \"1\" }", &elastic, &pool("spot", &["count = 2", ONE_ZONE, PATCH, spot])]);
@@ -221,7 +222,8 @@ async fn converts_imports_and_removes_pools(kind: Kind) {
     // A PodDisruptionBudget stops the way back, and the next apply resumes it.
     let launched = instances(&world, "web").await;
     add_pods(&world, &launched);
-    let (host, any) = (world.nodes().unwrap(), launched.first().unwrap());
+    let host = world.nodes().unwrap();
+    let any = launched.first().unwrap();
     host.with_kubernetes(any, |kubernetes, _| {
         kubernetes.add_disruption_budget("default", [("app".to_owned(), "web".to_owned())].into(), 0);
     });

@@ -126,7 +126,8 @@ impl Engine {
 
     /// Returns a cluster with the smallest machine types.
     pub(crate) fn cluster() -> Cluster {
-        let (image, defaults) = (variable("INFERADB_TEST_TALOS_IMAGE"), Cluster::default());
+        let image = variable("INFERADB_TEST_TALOS_IMAGE");
+        let defaults = Cluster::default();
         let tag =
             image.as_deref().and_then(|image| image.rsplit_once(':')).map(|(_, tag)| tag).filter(|tag| tag.starts_with('v'));
         Cluster {

@@ -73,7 +73,8 @@ fn recorded(world: &World, key: &str) -> BTreeSet<String> {
 /// ignores.
 #[track_caller]
 pub(crate) fn assert_calls_equal(world: &World, heading: &str) {
-    let (used, denied) = (recorded(world, "Allowed"), recorded(world, "Denied"));
+    let used = recorded(world, "Allowed");
+    let denied = recorded(world, "Denied");
     let mut unused = Vec::new();
     for statement in statements(heading).iter().filter(|statement| statement["Effect"] == "Allow") {
         let sid = statement["Sid"].as_str().unwrap();

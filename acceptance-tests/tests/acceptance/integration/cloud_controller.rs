@@ -112,7 +112,8 @@ async fn instance_profiles_change_in_place(kind: Kind) {
     let world = World::start().await;
     let workspace = world.workspace(kind, &configuration(&world, ""));
     workspace.apply().await.unwrap().succeeds();
-    let (instances, managed) = (world.inventory().await.machines(), profiles(&world).await);
+    let instances = world.inventory().await.machines();
+    let managed = profiles(&world).await;
 
     // Somebody creates a profile of their own, attaches a policy to a role of the provider's, and removes that role from its
     // profile.

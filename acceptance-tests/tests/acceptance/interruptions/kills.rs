@@ -113,11 +113,14 @@ async fn resumes_after_a_kill_at_every_change(kind: Kind) {
     let expected = world.inventory().await.counts();
     workspace.destroy().await.unwrap().succeeds();
 
-    let (killed, mut machines) = (Arc::new(Mutex::new(BTreeSet::new())), BTreeSet::new());
+    let killed = Arc::new(Mutex::new(BTreeSet::new()));
+    let mut machines = BTreeSet::new();
     let random = Regex::new("[0-9a-f]{6,}").unwrap();
     for run in 1.. {
         assert!(run < 300, "the applies make no progress");
-        let (killed, mut counts, random) = (Arc::clone(&killed), BTreeMap::new(), random.clone());
+        let killed = Arc::clone(&killed);
+        let mut counts = BTreeMap::new();
+        let random = random.clone();
         let is_new = move |call: &Call| {
             if !is_change(call) || matches!(call.outcome, Outcome::Failed(_)) {
                 return false;

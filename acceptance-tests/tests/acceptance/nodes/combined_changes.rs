@@ -18,7 +18,8 @@ async fn reverts_after_a_node_left_etcd(kind: Kind, interrupt: impl AsyncFnOnce(
     let original = world.cluster().with_cluster(|it| it.workers = 0);
     let workspace = world.workspace(kind, &original);
     workspace.apply().await.unwrap().succeeds();
-    let (before, machines) = (cluster(&workspace).await, world.inventory().await.machines());
+    let before = cluster(&workspace).await;
+    let machines = world.inventory().await.machines();
 
     workspace.write("main.tf", &original.clone().with_cluster(|it| it.control_plane_type = "large".to_owned()).hcl()).unwrap();
     interrupt(&world, &workspace).await;

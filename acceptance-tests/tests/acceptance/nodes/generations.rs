@@ -27,12 +27,14 @@ async fn replaces_only_the_named_node(kind: Kind) {
     for (name, generations) in
         [("general-0", "general-0 = 1, control-plane-0 = 0"), ("control-plane-0", "general-0 = 1, control-plane-0 = 1")]
     {
-        let (before, newest) = (cluster(&workspace).await, world.ledger().newest());
+        let before = cluster(&workspace).await;
+        let newest = world.ledger().newest();
         workspace.write("main.tf", &with_generations(&world, generations).hcl()).unwrap();
         workspace.plan().await.unwrap().has_changes().warns(&[name]);
         workspace.apply_plan().await.unwrap().succeeds();
         let after = cluster(&workspace).await;
-        let (old, new) = (each(&before, "instance_id"), each(&after, "instance_id"));
+        let old = each(&before, "instance_id");
+        let new = each(&after, "instance_id");
         assert_eq!(old.keys().filter(|name| old[*name] != new[*name]).collect::<Vec<_>>(), [name]);
         assert_eq!(each(&after, "zone"), each(&before, "zone"));
         assert_eq!(surge(&world.ledger().calls_after(newest), 2), 1, "the new machine comes first");

@@ -43,7 +43,8 @@ struct Replay {
 fn configuration(world: &World, config: Config) -> Configuration {
     let zones = |letters: &str| format!("zones = {:?}", letters.chars().map(|it| format!("us-east-1{it}")).collect::<Vec<_>>());
     let machine_type = |nodes: Nodes| ["medium", "large"][usize::from(nodes.machine_type)];
-    let (pool, disk) = (config.main_pool.as_str(), format!("disk_size = {}", 50 + config.disk));
+    let pool = config.main_pool.as_str();
+    let disk = format!("disk_size = {}", 50 + config.disk);
     world.cluster().with(|it| it.region_extra = zones("abc")).with_cluster(|it| {
         ["v1.13.9", "v1.14.1"][usize::from(config.talos - 13)].clone_into(&mut it.talos_version);
         ["1.35.4", "1.36.8"][usize::from(config.kubernetes - 35)].clone_into(&mut it.kubernetes_version);

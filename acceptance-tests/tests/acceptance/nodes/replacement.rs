@@ -31,7 +31,8 @@ pub(super) async fn is_complete(world: &World, workspace: &Workspace) {
 
 /// Returns the greatest number of instances that existed in addition to `before`.
 pub(super) fn surge(calls: &[Call], before: usize) -> usize {
-    let (mut existing, mut most) = (before, before);
+    let mut existing = before;
+    let mut most = before;
     for call in calls.iter().filter(|call| was_applied(call)) {
         if ["RunInstances", "POST /v2/droplets", "instances.insert"].contains(&call.action.as_str()) {
             existing += 1;

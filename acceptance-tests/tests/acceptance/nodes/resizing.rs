@@ -162,7 +162,8 @@ async fn resumes_after_a_kill_at_any_request_while_control_plane_nodes_leave(kin
 /// `requests`, or at even distances if there are none.
 async fn kill_while_shrinking(kind: Kind, requests: Vec<Matcher>, points: usize) -> Vec<Call> {
     let world = World::start().await;
-    let (three, one) = (with_control_plane(&world, 3), with_control_plane(&world, 1));
+    let three = with_control_plane(&world, 3);
+    let one = with_control_plane(&world, 1);
     let workspace = world.workspace(kind, &three);
     workspace.apply().await.unwrap().succeeds();
 

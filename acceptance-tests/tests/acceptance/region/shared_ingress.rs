@@ -45,7 +45,8 @@ async fn assert_served_by(world: &World, workspace: &Workspace, clusters: &[&str
 
 /// Moves the ingress to a cluster whose worker is slow to become healthy. Asserts that the other keeps serving until then.
 async fn swap(world: &World, workspace: &Workspace, live: &str, parallelism: &str) -> Outcome {
-    let (ledger, aws) = (world.ledger(), world.aws().aws());
+    let ledger = world.ledger();
+    let aws = world.aws().aws();
     write(world, workspace, &[live]);
     let register = Matcher::action("RegisterTargets").with("Targets.member.1.Id", worker(workspace, live).await);
     let more_calls = async |matcher: Matcher, count: usize| {

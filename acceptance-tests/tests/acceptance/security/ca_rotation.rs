@@ -22,7 +22,8 @@ async fn assert_refused(old: &Json, new: &Json, cloud: Cloud) {
     let refusal = assertions::kubernetes_refusal(&kubeconfig.to_string()).await;
     assert!(refusal.is_some(), "Kubernetes accepts the old certificate");
 
-    let (mut current, previous) = (parse(new, "talosconfig"), parse(old, "talosconfig"));
+    let mut current = parse(new, "talosconfig");
+    let previous = parse(old, "talosconfig");
     let context = current["context"].as_str().unwrap().to_owned();
     let mut endpoints = vec![current["contexts"][&context]["endpoints"][0].clone()];
     if cloud != Cloud::Docker {
@@ -63,7 +64,8 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
     });
     let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
-    let (old, old_machines) = (cluster(&workspace).await, world.inventory().await.machines());
+    let old = cluster(&workspace).await;
+    let old_machines = world.inventory().await.machines();
 
     let set_generation = |generation: u32| {
         let configuration = before.clone().with_cluster(|it| it.extra = format!("{}\nca_generation = {generation}", it.extra));
@@ -81,7 +83,8 @@ async fn rotates(kind: Kind, cloud: Cloud, control_plane: u32, kills: &[Matcher]
     set_generation(1);
     workspace.plan().await.unwrap().is_empty_plan();
 
-    let (new, machines) = (cluster(&workspace).await, world.inventory().await.machines());
+    let new = cluster(&workspace).await;
+    let machines = world.inventory().await.machines();
     assert!(machines.is_disjoint(&old_machines), "the user data of old machines has the old CAs");
     assert_eq!(machines.len(), old_machines.len());
     if cloud == Cloud::Aws {
@@ -102,7 +105,8 @@ async fn rotates_the_cas(kind: Kind) {
 
 #[acceptance(slow)]
 async fn resumes_a_killed_rotation(kind: Kind) {
-    let (config, run) = (Matcher::talos("ApplyConfiguration"), Matcher::cloud("ec2", "RunInstances"));
+    let config = Matcher::talos("ApplyConfiguration");
+    let run = Matcher::cloud("ec2", "RunInstances");
     // While the new CAs are added, the control plane is replaced, the worker is replaced, and the old CAs are removed.
     rotates(kind, Cloud::Aws, 1, &[config.clone(), run.clone(), run, config]).await;
 }

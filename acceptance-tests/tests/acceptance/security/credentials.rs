@@ -54,7 +54,8 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     assert_eq!(authority["server"], cluster["endpoint"]);
     let ca = &authority["certificate-authority-data"];
     assert_eq!(*ca, STANDARD.encode(config["KubeAPIServerCAConfig"]["issuingCA"]["cert"].as_str().unwrap()));
-    let (ca, certificate) = (file("k8s-ca.crt", ca), file("k8s.crt", &user["client-certificate-data"]));
+    let ca = file("k8s-ca.crt", ca);
+    let certificate = file("k8s.crt", &user["client-certificate-data"]);
     openssl(&["verify", "-purpose", "sslclient", "-CAfile", &ca, &certificate]);
     let key = file("k8s.key", &user["client-key-data"]);
     assert_eq!(openssl(&["pkey", "-in", &key, "-pubout"]), openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"]));
@@ -63,7 +64,8 @@ async fn credentials_are_signed_by_the_clusters_cas(kind: Kind) {
     let talosconfig: Json = serde_saphyr::from_str(cluster["talosconfig"].as_str().unwrap()).unwrap();
     let context = &talosconfig["contexts"][talosconfig["context"].as_str().unwrap()];
     assert_eq!(context["ca"], config["machine"]["ca"]["crt"]);
-    let (ca, certificate) = (file("talos-ca.crt", &config["machine"]["ca"]["crt"]), file("talos.crt", &context["crt"]));
+    let ca = file("talos-ca.crt", &config["machine"]["ca"]["crt"]);
+    let certificate = file("talos.crt", &context["crt"]);
     openssl(&["verify", "-purpose", "sslclient", "-CAfile", &ca, &certificate]);
     let key = file("talos.key", &context["key"]);
     assert_eq!(openssl(&["pkey", "-in", &key, "-pubout"]), openssl(&["x509", "-in", &certificate, "-noout", "-pubkey"]));

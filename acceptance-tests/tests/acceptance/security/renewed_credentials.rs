@@ -47,8 +47,10 @@ async fn kubectl_renews_an_expired_certificate(kind: Kind) {
     let workspace = world.workspace(kind, &configuration);
     workspace.apply().await.unwrap().succeeds();
     let folder = tempfile::tempdir().unwrap();
-    let (home, cloud) = (folder.path(), world.aws().env());
-    let (provider, kubectl) = (cli_config::provider().unwrap(), test_support::program("kubectl"));
+    let home = folder.path();
+    let cloud = world.aws().env();
+    let provider = cli_config::provider().unwrap();
+    let kubectl = test_support::program("kubectl");
     let provider = async |arguments: String| run(home, &provider, &arguments, &cloud).await.unwrap();
     let kubectl = async |arguments: &str, env: &[(String, String)]| run(home, &kubectl, arguments, env).await;
     let nodes = "get --raw /api/v1/nodes";

@@ -91,7 +91,9 @@ async fn ephemeral_credentials_work(kind: Kind) {
     assert_eq!((&cluster["credentials_in_state"], &cluster["kubeconfig"]), (&json!(false), &Json::Null), "the default");
 
     let read = |name: &str| fs::read_to_string(workspace.path().join(name)).unwrap();
-    let (kubeconfig, key, talosconfig) = (read("kubeconfig"), read("key"), read("talosconfig"));
+    let kubeconfig = read("kubeconfig");
+    let key = read("key");
+    let talosconfig = read("talosconfig");
     assert_eq!(assertions::node_objects_with(&kubeconfig).await.len(), 2);
     assert!(kubeconfig.contains(&read("host")));
     assert!(lifetime(&kubeconfig) > Duration::minutes(50) && lifetime(&kubeconfig) <= Duration::HOUR);

@@ -30,7 +30,8 @@ async fn replaces_containers_one_at_a_time_and_keeps_their_volumes(kind: Kind) {
     workspace.apply().await.unwrap().succeeds();
     let old = cluster(&workspace).await;
     assert_eq!(versions(&old), [BEFORE.to_owned()].into());
-    let (machines, nodes) = (world.inventory().await.machines(), world.node_ids().await);
+    let machines = world.inventory().await.machines();
+    let nodes = world.node_ids().await;
 
     workspace.write("main.tf", &after.hcl()).unwrap();
     let plan = workspace.plan().await.unwrap().has_changes();
@@ -141,7 +142,8 @@ async fn upgrades_talos_and_kubernetes_in_the_supported_order(kind: Kind) {
 async fn refuses_unsupported_upgrades(kind: Kind) {
     let (world, before, after) = World::before_a_talos_upgrade_on_docker().await;
     let one = |configuration: Configuration| configuration.with_cluster(|it| (it.control_plane, it.workers) = (1, 0));
-    let (before, after) = (one(before), one(after));
+    let before = one(before);
+    let after = one(after);
     let workspace = world.workspace(kind, &before);
     workspace.apply().await.unwrap().succeeds();
     workspace.plan().await.unwrap().is_empty_plan();

@@ -17,7 +17,8 @@ fn region_with_cluster(world: &World, half: u8, region: &str, cluster: &str) -> 
 #[acceptance]
 async fn refuses_the_id_of_a_planned_or_existing_cluster(kind: Kind) {
     let world = World::start().await;
-    let (first, second) = (region_with_cluster(&world, 0, "us", "prod-db"), region_with_cluster(&world, 1, "us-prod", "db"));
+    let first = region_with_cluster(&world, 0, "us", "prod-db");
+    let second = region_with_cluster(&world, 1, "us-prod", "db");
     let error = "cannot have the `cloud_cluster_id` `test-us-prod-db`";
     let workspace = world.workspace(kind, &world.region());
     workspace.write("main.tf", &format!("{first}{}", &second[second.find("resource ").unwrap()..])).unwrap();

@@ -108,7 +108,8 @@ async fn git_and_images() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Terraform, Helm and Python"]
 async fn delegation_and_secrets() {
-    let (fork, resolver) = (Fork::without_terraform().await, Resolver::start());
+    let fork = Fork::without_terraform().await;
+    let resolver = Resolver::start();
     fork.init("staging", "--domain staging.example.com").await;
     let staging = format!("flux inferadb bootstrap staging --yes --resolver {}", resolver.address);
     assert_snapshot!(refusal(&fork, &staging).await, @"the new secret `inferadb/staging/control` needs `smtp_host`. Set `INFERADB_SECRET_CONTROL_SMTP_HOST`. [2]");

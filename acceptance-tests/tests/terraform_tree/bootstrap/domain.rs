@@ -45,7 +45,8 @@ impl Resolver {
 
 /// Flux' part is the same as in the trial.
 async fn create_and_destroy_staging(kind: Kind, cloud: &str) {
-    let (mut fork, resolver) = (Fork::start(kind).await, Resolver::start());
+    let mut fork = Fork::start(kind).await;
+    let resolver = Resolver::start();
     for name in ["CONTROL_SMTP_HOST", "CONTROL_SMTP_USERNAME", "CONTROL_SMTP_PASSWORD", "TAILSCALE_ROUTER_AUTH_KEY"] {
         fork.variables.insert(format!("INFERADB_SECRET_{name}"), format!("planted-{name}"));
     }

@@ -62,7 +62,8 @@ impl Fork {
 
     async fn new(sandbox: Sandbox, kind: Kind) -> Self {
         let home = tempfile::tempdir().unwrap();
-        let (origin, bin) = (home.path().join("origin.git"), home.path().join("bin"));
+        let origin = home.path().join("origin.git");
+        let bin = home.path().join("bin");
         let host = hosting::start(origin.clone());
         let mut variables: BTreeMap<String, String> = sandbox.env_of_all_clouds().into_iter().collect();
         // The plugin must select it.
@@ -135,7 +136,8 @@ impl Fork {
 
     /// Puts a shell script on `PATH`. It logs its arguments in the file `arguments` of the home folder.
     pub(super) fn install(&self, name: &str, script: &str) {
-        let (path, log) = (self.home.path().join("bin").join(name), self.home.path().join("arguments"));
+        let path = self.home.path().join("bin").join(name);
+        let log = self.home.path().join("arguments");
         let _ = fs::remove_file(&path);
         fs::write(&path, format!("#!/bin/sh\necho {name} \"$@\" >> {}\n{script}\n", log.display())).unwrap();
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();

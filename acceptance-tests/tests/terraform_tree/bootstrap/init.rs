@@ -55,13 +55,15 @@ async fn validate_finds_each_stale_file() {
     let fork = Fork::without_terraform().await;
     fork.init("trial", "").await;
     assert_eq!(stale_files(&fork, "trial-nyc1").await, Vec::<String>::new());
-    let (file, settings) = ("environments/trial.yaml", "flux/clusters/trial-nyc1/cluster-settings.yaml");
+    let file = "environments/trial.yaml";
+    let settings = "flux/clusters/trial-nyc1/cluster-settings.yaml";
     let variables = "terraform/environments/trial/generated.auto.tfvars";
     fork.replace(file, "127.0.0.0/8", "203.0.113.0/24");
     assert_eq!(stale_files(&fork, "trial-nyc1").await, [settings, variables]);
     fork.run("flux inferadb init trial").await.succeeds();
 
-    let (instance, backend) = ("flux/clusters/trial-nyc1/flux-system/flux-instance.yaml", "terraform/accounts/trial/backend.tf");
+    let instance = "flux/clusters/trial-nyc1/flux-system/flux-instance.yaml";
+    let backend = "terraform/accounts/trial/backend.tf";
     fork.replace(instance, "deploy.git", "other.git");
     fork.run(&format!("rm {backend}")).await.succeeds();
     assert_eq!(stale_files(&fork, "trial-nyc1").await, [instance, backend]);
@@ -108,7 +110,8 @@ async fn a_region_on_another_cloud_needs_its_values_and_credentials() {
         let output = fork.run(command).await.output;
         assert!(output.contains(message), "{command}: {output}");
     };
-    let (regions, bootstrap) = ("terraform/environments/production/regions.tf", "flux inferadb bootstrap production --yes");
+    let regions = "terraform/environments/production/regions.tf";
+    let bootstrap = "flux inferadb bootstrap production --yes";
     fork.init("production", "--domain example.org").await;
     fork.replace(regions, "sfo1/aws", "sfo1/gcp");
     refuses(bootstrap, "`gcp_project` is missing").await;

@@ -20,7 +20,8 @@ const KEYS: [&str; 3] = ["foundationdb-ca", "engine", "control"];
 
 /// Starts the stand-in for a public name, and returns the options that make the smoke test connect to it.
 fn start_services(fork: &Fork, name: &str) -> (Services, String) {
-    let (services, ca) = (Services::start(name, "nyc1"), fork.home().join(format!("{name}.crt")));
+    let services = Services::start(name, "nyc1");
+    let ca = fork.home().join(format!("{name}.crt"));
     fs::write(&ca, services.ca_certificate()).unwrap();
     let options = format!("--connect-to 127.0.0.1:{} --ca-file {}", services.port(), ca.display());
     (services, options)

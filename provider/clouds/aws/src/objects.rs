@@ -206,7 +206,8 @@ impl Bucket for S3Bucket {
         match response {
             Ok(response) => {
                 let size = u64::try_from(response.content_length.unwrap_or_default()).unwrap_or_default();
-                let (e_tag, body) = (response.e_tag, response.body);
+                let e_tag = response.e_tag;
+                let body = response.body;
                 Ok(Box::new(S3Download { source, size, e_tag, body, position: 0, interruptions: 0 }))
             }
             Err(failure) if failure.is(&["NoSuchKey"]) => {

@@ -51,7 +51,8 @@ impl SecretApi for Aws {
     }
 
     async fn create_secret(&self, name: &str, value: &str) -> Result<bool> {
-        let (client, token) = (&self.clients().secrets_manager, random_token());
+        let client = &self.clients().secrets_manager;
+        let token = random_token();
         let call = self.call(Api::SecretsManager, "secretsmanager:CreateSecret", describe(name));
         match call.send(|| client.create_secret().name(name).secret_string(value).client_request_token(&token).send()).await {
             Ok(_) => Ok(true),
@@ -61,7 +62,8 @@ impl SecretApi for Aws {
     }
 
     async fn update_secret(&self, name: &str, value: &str) -> Result<()> {
-        let (client, token) = (&self.clients().secrets_manager, random_token());
+        let client = &self.clients().secrets_manager;
+        let token = random_token();
         self.call(Api::SecretsManager, "secretsmanager:PutSecretValue", describe(name))
             .send(|| client.put_secret_value().secret_id(name).secret_string(value).client_request_token(&token).send())
             .await?;

@@ -85,7 +85,8 @@ impl DiskImageApi for DigitalOcean {
 
 /// Deletes the images of a cluster that none of its Droplets was created from.
 pub(crate) async fn delete_unused(api: &Api, cluster_id: &str) -> Result<()> {
-    let (prefix, tag) = (prefix(cluster_id), naming::tag(cluster_id));
+    let prefix = prefix(cluster_id);
+    let tag = naming::tag(cluster_id);
     let droplets = api.filter(FRESH, |droplet: &Droplet| droplet.has_tag(&tag)).await?;
     let is_unused =
         |image: &Image| image.name.starts_with(&prefix) && droplets.iter().all(|droplet| droplet.image.id != image.id);

@@ -28,7 +28,8 @@ impl IntegrationApi for DigitalOcean {
     }
 
     async fn check_cluster_id(&self, scope: &Scope, name: &str) -> Result<()> {
-        let (id, clusters) = (cluster_id(scope, name), anchors::list(self, Cluster, CACHED).await?);
+        let id = cluster_id(scope, name);
+        let clusters = anchors::list(self, Cluster, CACHED).await?;
         let other =
             clusters.iter().find(|other| other.scope != *scope && state(other).is_some_and(|state| state.cluster_id == id));
         other.map_or(Ok(()), |other| {

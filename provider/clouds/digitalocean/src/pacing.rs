@@ -92,7 +92,8 @@ mod tests {
     #[tokio::test]
     async fn concurrent_requests_take_turns() {
         let settings = DigitalOceanSettings { requests_per_second: Some(64.0), ..DigitalOceanSettings::default() };
-        let (started, pacing) = (Instant::now(), Pacing::new(&settings, |_| None).unwrap());
+        let started = Instant::now();
+        let pacing = Pacing::new(&settings, |_| None).unwrap();
         tokio::join!(pacing.wait_for_turn(), pacing.wait_for_turn(), pacing.wait_for_turn());
         assert!(started.elapsed() >= Duration::from_millis(31));
     }

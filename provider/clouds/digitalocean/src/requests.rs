@@ -118,7 +118,9 @@ impl Sender {
         repeat: Repeat,
         request: &(dyn Fn() -> http::Result<Request<Bytes>> + Sync),
     ) -> Result<Response<Bytes>, String> {
-        let (started, mut attempts, mut retries) = (Instant::now(), 0, 0);
+        let started = Instant::now();
+        let mut attempts = 0;
+        let mut retries = 0;
         loop {
             attempts += 1;
             self.pacing.wait_for_turn().await;

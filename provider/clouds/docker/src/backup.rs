@@ -159,7 +159,8 @@ async fn first_file(docker: &Docker, bucket: &str, container: &str) -> Result<Op
     let file = docker
         .engine()
         .call("docker:ContainerArchive", &format!("bucket `{bucket}`"), |client| {
-            let (path, container) = (path.clone(), container.to_owned());
+            let path = path.clone();
+            let container = container.to_owned();
             async move {
                 let mut chunks =
                     Box::pin(client.download_from_container(&container, Some(DownloadFromContainerOptions { path })));

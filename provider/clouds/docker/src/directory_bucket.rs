@@ -40,7 +40,8 @@ async fn blocking<T: Send + 'static>(
     path: &Path,
     call: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
 ) -> Result<T> {
-    let (object, path) = (format!("`{}`", path.display()), path.to_owned());
+    let object = format!("`{}`", path.display());
+    let path = path.to_owned();
     let result = tokio::task::spawn_blocking(move || call(&path)).await.unwrap_or_else(|error| Err(error.into()));
     result.map_err(|error| match error.kind() {
         ErrorKind::NotFound => Error::NotFound { object, message: "check the path".to_owned() },
@@ -65,7 +66,8 @@ impl Directory {
     async fn files(&self, prefix: &str) -> Result<Vec<StoredObject>> {
         let prefix = prefix.to_owned();
         blocking("readdir", &self.root, move |root| {
-            let (mut files, mut folders) = (Vec::new(), vec![String::new()]);
+            let mut files = Vec::new();
+            let mut folders = vec![String::new()];
             while let Some(folder) = folders.pop() {
                 for entry in fs::read_dir(root.join(&folder))? {
                     let entry = entry?;
@@ -108,7 +110,8 @@ impl Bucket for Directory {
         if encryption_key.is_some() {
             return Err(Error::Unsupported { feature: format!("encrypting `{key}`"), message: "Docker has no KMS".to_owned() });
         }
-        let (path, temporary) = (self.path(key)?, self.path(&format!("{key}.{:08x}{INCOMPLETE}", rand::random::<u32>()))?);
+        let path = self.path(key)?;
+        let temporary = self.path(&format!("{key}.{:08x}{INCOMPLETE}", rand::random::<u32>()))?;
         let file = blocking("create", &temporary, |path| {
             if let Some(folder) = path.parent() {
                 DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
@@ -163,7 +166,8 @@ struct FileUpload {
 #[async_trait]
 impl Upload for FileUpload {
     async fn write(&mut self, content: &[u8]) -> Result<()> {
-        let (mut file, content) = (Arc::clone(&self.file), Zeroizing::new(content.to_vec()));
+        let mut file = Arc::clone(&self.file);
+        let content = Zeroizing::new(content.to_vec());
         blocking("write", &self.path, move |_| file.write_all(&content)).await
     }
 

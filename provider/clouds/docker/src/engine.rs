@@ -102,7 +102,9 @@ impl Engine {
             _ if host.starts_with("unix://") => bollard::Docker::connect_with_unix(host, RESPONSE_SECONDS, version),
             Some(folder) => {
                 let file = |name: &str| folder.join(name);
-                let (key, certificate, ca) = (file("key.pem"), file("cert.pem"), file("ca.pem"));
+                let key = file("key.pem");
+                let certificate = file("cert.pem");
+                let ca = file("ca.pem");
                 bollard::Docker::connect_with_ssl(host, &key, &certificate, &ca, RESPONSE_SECONDS, version)
             }
             None => bollard::Docker::connect_with_http(host, RESPONSE_SECONDS, version),

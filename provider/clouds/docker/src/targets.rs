@@ -67,7 +67,8 @@ pub(crate) async fn set_own_targets(
 
 /// Removes the machines of a cluster from its region's ingress load balancer.
 pub(crate) async fn remove_cluster(docker: &Docker, anchor: &AnchorResource) -> Result<()> {
-    let (ingress, prefix) = (naming::ingress(&anchor.scope), format!("{}.", anchor.id));
+    let ingress = naming::ingress(&anchor.scope);
+    let prefix = format!("{}.", anchor.id);
     let targets = load_balancer::targets(docker, &ingress).await?;
     let own: BTreeSet<Target> = targets.into_iter().filter(|(name, _)| name.starts_with(&prefix)).collect();
     if own.is_empty() { Ok(()) } else { update(docker, &ingress, &own, BTreeSet::new()).await }

@@ -190,7 +190,8 @@ impl Anchor {
         let attempt = || async {
             let secret = cloud.secrets.get(id).await?.ok_or_else(|| deleted(id))?;
             let current = Self::parse(self.kind, &secret)?.ok_or_else(|| deleted(id))?;
-            let (mut changed, mut annotations) = (current.clone(), secret.annotations.clone());
+            let mut changed = current.clone();
+            let mut annotations = secret.annotations.clone();
             change(&mut changed);
             annotations.insert(ANNOTATION.to_owned(), json!(changed.record).to_string());
             if (&changed.labels, &annotations) != (&secret.labels, &secret.annotations) {

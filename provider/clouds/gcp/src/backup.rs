@@ -107,7 +107,8 @@ impl BackupApi for Gcp {
         }
         let anchor = anchors::require(self, Backup, &spec.name).await?.owned_by(self, cx.ownership_id)?;
         let mut current = bucket.find(self).await?.ok_or_else(|| deleted(&spec.name))?;
-        let (state, mut desired) = (describe(self, &anchor, &current), settings(spec, &current));
+        let state = describe(self, &anchor, &current);
+        let mut desired = settings(spec, &current);
         cx.observer.observe(&state);
         if state != describe(self, &anchor, &desired) || anchor.labels != spec.tags {
             for key in anchor.labels.keys().filter(|key| !spec.tags.contains_key(*key)) {

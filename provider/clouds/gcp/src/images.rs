@@ -37,7 +37,8 @@ fn failed(name: &str, message: String) -> Error {
 }
 
 async fn import(cloud: &Gcp, cluster: &Anchor, name: &str, spec: &DiskImageSpec, source: &dyn DiskImageSource) -> Result<()> {
-    let (bucket, key) = (bucket(cloud, cluster), format!("{name}.tar.gz"));
+    let bucket = bucket(cloud, cluster);
+    let key = format!("{name}.tar.gz");
     let mut parts = source.open().await.map_err(|message| failed(name, message))?;
     // By default, deleted objects cost money for another week.
     bucket.create(cloud, json!({ "labels": spec.tags, "softDeletePolicy": { "retentionDurationSeconds": "0" } })).await?;

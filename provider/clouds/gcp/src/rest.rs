@@ -136,7 +136,8 @@ impl Request<'_> {
 
     /// Returns the lists in a field of all pages.
     pub(crate) async fn pages(self, field: &str) -> Result<Vec<Value>> {
-        let (mut all, mut request) = (Vec::new(), self.clone());
+        let mut all = Vec::new();
+        let mut request = self.clone();
         loop {
             let page = request.send().await?;
             all.extend_from_slice(items(&page[field]));

@@ -62,7 +62,8 @@ impl Secrets {
 
     /// Lists the provider's secrets in all regions.
     pub(crate) async fn list(&self, max_age: Duration) -> Result<Arc<Vec<Secret>>> {
-        let (rest, path) = (self.rest.clone(), self.path.clone());
+        let rest = self.rest.clone();
+        let path = self.path.clone();
         let read = || async move {
             let request = rest.request("secretmanager.secrets.list", Method::GET, &path).query("filter", "name:inferadb-");
             request.query("pageSize", "1000").pages("secrets").await?.into_iter().map(Secret::parse).collect()

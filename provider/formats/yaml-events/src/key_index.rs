@@ -28,7 +28,8 @@ mod tests {
 
     #[test]
     fn finds_keys_in_small_and_large_mappings() {
-        let (mut index, mut entries) = (KeyIndex::default(), Vec::new());
+        let mut index = KeyIndex::default();
+        let mut entries = Vec::new();
         for number in 0..3 * SEARCHED {
             let key = number.to_string();
             assert_eq!(index.position(&entries, &key, String::as_str), None);

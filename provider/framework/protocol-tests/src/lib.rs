@@ -93,7 +93,8 @@ impl Handshake {
         tokio::time::timeout(TIMEOUT, stdout.read_line(&mut line)).await.unwrap().unwrap();
         let line = line.trim_end().to_owned();
         let parts: Vec<&str> = line.split('|').collect();
-        let (socket, certificate) = (PathBuf::from(parts[3]), parts[5].to_owned());
+        let socket = PathBuf::from(parts[3]);
+        let certificate = parts[5].to_owned();
         Self { line, socket, certificate }
     }
 }
@@ -107,7 +108,8 @@ pub async fn connect(handshake: &Handshake, identity: Option<&Identity>) -> Resu
 pub async fn connect_with(handshake: &Handshake, tls: Option<TlsConnector>) -> Result<Channel, tonic::transport::Error> {
     let socket = handshake.socket.clone();
     let connector = tower::service_fn(move |_| {
-        let (tls, socket) = (tls.clone(), socket.clone());
+        let tls = tls.clone();
+        let socket = socket.clone();
         async move {
             let stream = UnixStream::connect(socket).await?;
             match tls {

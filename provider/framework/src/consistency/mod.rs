@@ -77,7 +77,8 @@ impl Violations {
     }
 
     fn check_attribute_against_config(&mut self, attribute: &Attribute, prior: &Cty, config: &Cty, planned: &Cty, path: &Path) {
-        let (config, planned) = (config.without_refinements(), planned.without_refinements());
+        let config = config.without_refinements();
+        let planned = planned.without_refinements();
         let is_set_by_provider = attribute.computed && (config.is_null() || !attribute.optional);
         if planned == config || is_set_by_provider {
             return;
@@ -149,7 +150,9 @@ impl Violations {
             self.check_attribute_against_plan(planned.get(name), state.get(name), &path.clone().attribute(name));
         }
         for (name, nested) in &block.blocks {
-            let (planned, state, path) = (planned.get(name), state.get(name), path.clone().attribute(name));
+            let planned = planned.get(name);
+            let state = state.get(name);
+            let path = path.clone().attribute(name);
             match (nested.nesting, planned, state) {
                 (_, Cty::Unknown(_), _) => {}
                 (Nesting::Single | Nesting::Group, planned, state) => {

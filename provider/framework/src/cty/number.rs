@@ -65,7 +65,8 @@ impl Number {
 
 impl Ord for Number {
     fn cmp(&self, other: &Self) -> Ordering {
-        let (float, other_float) = (self.as_f64(), other.as_f64());
+        let float = self.as_f64();
+        let other_float = other.as_f64();
         // Different numbers can have the same nearest float.
         float.total_cmp(&other_float).then_with(|| {
             let by_magnitude = magnitude(self).cmp(&magnitude(other));

@@ -87,7 +87,9 @@ fn collect_requires_replace(block: &Block, prior: &Cty, planned: &Cty, path: &Pa
         }
     }
     for (name, nested) in &block.blocks {
-        let (prior, planned, path) = (prior.get(name), planned.get(name), path.clone().attribute(name));
+        let prior = prior.get(name);
+        let planned = planned.get(name);
+        let path = path.clone().attribute(name);
         if nested.requires_replace && may_add_or_remove(nested.nesting, prior, planned) {
             paths.push(path);
             continue;

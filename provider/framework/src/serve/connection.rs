@@ -75,7 +75,8 @@ impl Socket {
                     tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                     continue;
                 };
-                let (sender, tls) = (sender.clone(), tls.clone());
+                let sender = sender.clone();
+                let tls = tls.clone();
                 let connections = Arc::clone(&connections);
                 tokio::spawn(async move {
                     match Connection::open(stream, tls, &connections).await {

@@ -98,7 +98,8 @@ fn format_line(level: Level, target: &str, at: OffsetDateTime, mut fields: Map<S
 
 /// hclog expects exactly six fractional digits.
 fn format_timestamp(at: OffsetDateTime) -> String {
-    let (date, time) = (at.date(), at.time());
+    let date = at.date();
+    let time = at.time();
     format!(
         "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:06}Z",
         date.year(),

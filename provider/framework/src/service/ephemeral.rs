@@ -40,7 +40,8 @@ impl<P: Provider> Service<P> {
     }
 
     pub(super) async fn renew(&self, request: renew_ephemeral_resource::Request) -> renew_ephemeral_resource::Response {
-        let (type_name, private) = (request.type_name, request.private.unwrap_or_default());
+        let type_name = request.type_name;
+        let private = request.private.unwrap_or_default();
         let renew = async {
             let resource = self.ephemeral_resource(&type_name)?;
             resource.renew(self.request_context(&type_name)?, private.clone()).await
@@ -61,7 +62,8 @@ impl<P: Provider> Service<P> {
     }
 
     pub(super) async fn close(&self, request: close_ephemeral_resource::Request) -> close_ephemeral_resource::Response {
-        let (type_name, private) = (request.type_name, request.private.unwrap_or_default());
+        let type_name = request.type_name;
+        let private = request.private.unwrap_or_default();
         let close = async {
             let resource = self.ephemeral_resource(&type_name)?;
             let ((), warnings) = resource.close(self.request_context(&type_name)?, private).await?;

@@ -193,7 +193,8 @@ impl<P: Provider> provider_server::Provider for Service<P> {
     ) -> RpcResult<tfplugin5::read_resource::Response> {
         let request = request.into_inner();
         let type_name = request.type_name.clone();
-        let (current_state, current_private) = (request.current_state.clone(), request.private.clone());
+        let current_state = request.current_state.clone();
+        let current_private = request.private.clone();
         let result = run_guarded(&format!("Reading `{type_name}`"), self.read(request)).await;
         Ok(Response::new(match result {
             Ok(StateResponse { state, private, mut diagnostics }) => tfplugin5::read_resource::Response {

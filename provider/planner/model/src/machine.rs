@@ -188,7 +188,8 @@ impl MachineConfig {
 
 impl Template {
     pub(crate) fn new(config: &Config, pool: Pool, cas: Cas) -> Self {
-        let (nodes, kubelet) = (config.nodes(pool), Some(config.kubernetes));
+        let nodes = config.nodes(pool);
+        let kubelet = Some(config.kubernetes);
         let others = kubelet.filter(|_| pool == Pool::ControlPlane);
         Self {
             machine_type: nodes.machine_type,

@@ -116,7 +116,8 @@ impl Provider {
     }
 
     fn machine(&self, world: &World, machine: &Machine) -> planner::Machine {
-        let (id, is_running) = (machine.id, world.applied.is_some());
+        let id = machine.id;
+        let is_running = world.applied.is_some();
         let specified = self.template(id.pool, Trust::New);
         let is_new = self.created.contains(&id);
         let running = if machine.is_up() || is_new { Some(machine.config) } else { machine.record.config };

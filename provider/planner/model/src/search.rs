@@ -183,7 +183,10 @@ impl Search<'_> {
     }
 
     fn follow(&mut self, before: &World, first: Apply, run: &Run, trace: &mut Trace) -> Result<(), Violation> {
-        let (mut before, mut world, mut config, mut stop) = (before.clone(), run.world.clone(), first.config, run.stop.clone());
+        let mut before = before.clone();
+        let mut world = run.world.clone();
+        let mut config = first.config;
+        let mut stop = run.stop.clone();
         let mut path = Vec::new();
         for _ in 0..MAX_ATTEMPTS {
             if let Some(stop) = &stop {

@@ -29,7 +29,8 @@ impl Trace {
 
     /// Returns a line for each event and step. It runs the applies again, so that the search need not keep their steps.
     pub(crate) fn lines(&self, plans: &mut Plans) -> Vec<String> {
-        let (mut events, mut interruption) = (Vec::new(), None);
+        let mut events = Vec::new();
+        let mut interruption = None;
         for (event, _) in std::iter::successors(self.0.as_deref(), |(_, earlier)| earlier.0.as_deref()) {
             match event {
                 Event::Interruption(how, index) => interruption = Some((*how, *index)),

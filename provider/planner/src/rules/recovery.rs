@@ -86,7 +86,8 @@ fn verify<'a>(view: &View<'a>, machines: impl Iterator<Item = &'a Machine>) -> R
 fn can_configure(view: &View<'_>, machine: &Machine) -> bool {
     // A worker that serves is not broken, and a reboot has to wait for full redundancy.
     let is_relied_on = if machine.is_control_plane() {
-        let (healthy, voters) = (view.observed.healthy_voters(), view.observed.voters());
+        let healthy = view.observed.healthy_voters();
+        let voters = view.observed.voters();
         machine.is_healthy_voter() && voters > 1 && healthy - 1 <= voters / 2
     } else {
         machine.serves()

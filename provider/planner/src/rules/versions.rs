@@ -19,7 +19,8 @@ fn runs(machine: &Machine, component: Component, condition: impl Fn(&Version) ->
 }
 
 pub(super) fn refuse_skew(view: &View<'_>) -> Rule {
-    let (talos, kubernetes) = (&view.spec.talos, &view.spec.kubernetes);
+    let talos = &view.spec.talos;
+    let kubernetes = &view.spec.kubernetes;
     let Some((first, oldest)) = view.oldest_api_server() else { return Continue(()) };
     if oldest > kubernetes || oldest.minor + 1 < kubernetes.minor {
         return Break(Err(Refusal::KubernetesSkew(first.node.clone(), oldest.clone())));

@@ -66,7 +66,8 @@ pub(super) fn plan_former_replicas(
     prior: &BackupModel,
     plan: &mut BackupModel,
 ) -> Result<(), Diagnostic> {
-    let (before, after) = (location(prior), location(plan));
+    let before = location(prior);
+    let after = location(plan);
     if let Some((region, name)) = &after {
         check_location(prior, region, name)?;
     }

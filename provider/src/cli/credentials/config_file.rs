@@ -138,7 +138,8 @@ mod tests {
     #[test]
     fn replaces_only_entries_with_the_same_name() {
         let folder = tempfile::tempdir().unwrap();
-        let (link, file) = (folder.path().join("config"), folder.path().join("managed"));
+        let link = folder.path().join("config");
+        let file = folder.path().join("managed");
         fs::write(&file, "kind: Config\nusers:\n- {name: 'on', user: {token: '0123'}}\ncontexts: null\npreferences: {a: b}\n")
             .unwrap();
         std::os::unix::fs::symlink(&file, &link).unwrap();
@@ -155,7 +156,8 @@ mod tests {
 
     #[test]
     fn keeps_each_value_on_one_line() {
-        let (data, hint) = ("A".repeat(900), "two\nlines: # 1");
+        let data = "A".repeat(900);
+        let hint = "two\nlines: # 1";
         let text = to_yaml(&json!({ "data": data, "hint": hint })).unwrap();
         assert!(text.starts_with(&format!("data: {data}\n")) && text.lines().count() == 2, "{}", *text);
         assert_eq!(parse(&text).unwrap()["hint"], hint);

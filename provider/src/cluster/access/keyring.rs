@@ -83,7 +83,8 @@ impl Keyring {
             );
         }
         let failed = |error| Diagnostic::error("Cannot generate new CAs").detail(format!("{error}. No node was changed."));
-        let (bundle, old_cas) = (self.bundle.with_new_cas().map_err(failed)?, Some(self.bundle.ca_certificates()));
+        let bundle = self.bundle.with_new_cas().map_err(failed)?;
+        let old_cas = Some(self.bundle.ca_certificates());
         Ok(Self { bundle, generation, old_cas, old_bundle: Some(self.bundle), is_pending: true })
     }
 
@@ -120,7 +121,8 @@ impl Keyring {
 
     pub(crate) fn trust_of(&self, config: &MachineConfig) -> Trust {
         let Some(old) = &self.old_cas else { return Trust::New };
-        let (new, accepted) = (self.bundle.ca_certificates(), config.accepted_cas());
+        let new = self.bundle.ca_certificates();
+        let accepted = config.accepted_cas();
         match config.issuing_cas() {
             Some(issuing) if issuing == new && accepted.contains(old) => Trust::NewAndOld,
             Some(issuing) if issuing == new => Trust::New,

@@ -38,7 +38,8 @@ pub(crate) async fn converge(run: &Run<'_>, mut keyring: Keyring) -> Result<(Key
     let mut load_balancers = LoadBalancers::default();
     let mut previous = if let Mode::Update { facts, .. } = run.mode { facts.cloned() } else { None };
     let mut doubts = 0;
-    let (mut completed, mut attempts) = (0, HashMap::new());
+    let mut completed = 0;
+    let mut attempts = HashMap::new();
     // After a failed creation, the other replacements of its step are completed.
     let mut deferred = Diagnostics::new();
     loop {
@@ -116,7 +117,8 @@ async fn observe(
     machines: Vec<Machine>,
     previous: Option<&Facts>,
 ) -> Result<Observed, Diagnostics> {
-    let (spec, region) = (run.spec, &run.region_context.region);
+    let spec = run.spec;
+    let region = &run.region_context.region;
     let (phase, planned) = match run.mode {
         Mode::Create { restore, .. } => {
             let may_have_etcd = machines.iter().any(|machine| machine.tags.contains_key(BOOTSTRAP_TAG));
@@ -135,7 +137,8 @@ async fn observe(
     let has_targets = spec.ingress || run.cluster.allows_ingress;
     let targets = async { Ok(if has_targets { ingress_targets(run.cloud(), region).await? } else { BTreeMap::new() }) };
     let (groups, impaired, targets) = tokio::try_join!(run.groups(), impaired, targets)?;
-    let (records, booting) = (&run.recorder.records(), &run.journal().booting.clone());
+    let records = &run.recorder.records();
+    let booting = &run.journal().booting.clone();
     let survey = Survey {
         machines: &machines,
         groups: &groups,

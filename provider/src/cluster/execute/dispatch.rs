@@ -133,8 +133,11 @@ async fn roll(
         let cx = Context { operation: Operation { progress: &progress, ..cx.operation.clone() }, ..*cx };
         (index, run_action(&cx, action, nodes, index).await)
     };
-    let (mut running, mut changing) = (FuturesUnordered::new(), BTreeMap::new());
-    let (mut begun, mut is_surprised, mut errors) = (0, false, Diagnostics::new());
+    let mut running = FuturesUnordered::new();
+    let mut changing = BTreeMap::new();
+    let mut begun = 0;
+    let mut is_surprised = false;
+    let mut errors = Diagnostics::new();
     loop {
         let next = nodes.get(begun).filter(|_| !errors.has_errors() && !is_surprised && changing.len() < at_once);
         let check = async {

@@ -32,7 +32,8 @@ pub(crate) async fn may_leave_ingress(
     anchor_id: &str,
     is_announced: bool,
 ) -> Result<bool, Diagnostics> {
-    let (cloud, name) = (region_context.cloud.as_ref(), &spec.id.name);
+    let cloud = region_context.cloud.as_ref();
+    let name = &spec.id.name;
     let failed = |error: clouds::Error| diagnostics::apply_error("Cannot check who serves the region's ingress", &error);
     let started = Instant::now();
     let timeout = TIMEOUT.min(cx.deadline().duration_since(started) / 2);

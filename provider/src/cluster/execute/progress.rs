@@ -24,7 +24,8 @@ impl Names {
     fn insert_into(&self, text: &str, explains: bool) -> String {
         let mut text = text.to_owned();
         for (alias, name) in &self.0 {
-            let (quoted, explained) = (format!("`{alias}`"), format!("`{name}` ({alias})"));
+            let quoted = format!("`{alias}`");
+            let explained = format!("`{name}` ({alias})");
             text = text.replacen(&quoted, &explained, explains.into()).replace(&quoted, &format!("`{name}`"));
         }
         text

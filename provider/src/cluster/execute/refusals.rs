@@ -9,7 +9,9 @@ use crate::cluster::spec::nodes::DesiredNode;
 
 /// `severity` is [`Diagnostic::error`] or [`Diagnostic::warning`].
 pub(crate) fn explain_refusal(spec: &Spec, refusal: &Refusal, severity: fn(String) -> Diagnostic) -> Diagnostic {
-    let (cluster, talos, kubernetes) = (&spec.id.name, spec.talos_version(), spec.kubernetes_version());
+    let cluster = &spec.id.name;
+    let talos = spec.talos_version();
+    let kubernetes = spec.kubernetes_version();
     match refusal {
         Refusal::LostQuorum { existing, members } => severity(format!("Cluster `{cluster}` has lost its etcd quorum"))
             .detail(format!(

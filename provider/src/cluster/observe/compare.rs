@@ -68,7 +68,8 @@ impl Comparison<'_> {
 
     fn machine(&self, facts: &MachineFacts) -> Result<planner::Machine, Diagnostics> {
         let Self { spec, keyring, journal, .. } = *self;
-        let (node, record) = (facts.node(), self.records.get(&facts.id));
+        let node = facts.node();
+        let record = self.records.get(&facts.id);
         let specified = specified_config(spec, &keyring.bundle, facts)?;
         let running = self.running_config(facts, specified.as_ref());
         let (version, schematic) = match (&facts.talos, record) {
@@ -192,7 +193,8 @@ impl Comparison<'_> {
     fn disk(&self, facts: &MachineFacts) -> Disk {
         let name = facts.node().to_string();
         let Some(desired) = self.spec.nodes.get(&name) else { return Disk::Current };
-        let (tag, prior) = (DiskTag::of(&facts.tags), self.prior.and_then(|prior| prior.nodes.get(&name)));
+        let tag = DiskTag::of(&facts.tags);
+        let prior = self.prior.and_then(|prior| prior.nodes.get(&name));
         // After an import, the state has what others have made of the disk.
         let size = tag.map(|tag| tag.size).max(prior.map(|node| node.disk_size));
         let disk_type = tag.map(|tag| tag.disk_type).or(prior.map(|node| node.disk_type.as_str()));

@@ -64,9 +64,12 @@ impl Survey<'_> {
             self.talos.each(&control_plane, TIMEOUT, |client| async move { Box::pin(EtcdReport::read(&client)).await }),
             async { timeout(TIMEOUT, self.kubernetes?.nodes()).await.ok()?.ok() },
         );
-        let (api_responds, nodes) = (nodes.is_some(), nodes.unwrap_or_default());
+        let api_responds = nodes.is_some();
+        let nodes = nodes.unwrap_or_default();
 
-        let (mut machines, mut candidates, mut silent) = (Vec::new(), Vec::new(), Vec::new());
+        let mut machines = Vec::new();
+        let mut candidates = Vec::new();
+        let mut silent = Vec::new();
         for machine in self.machines {
             let address = talos_address(machine).unwrap_or_default();
             let response = responses.remove(&address);

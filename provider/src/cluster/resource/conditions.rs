@@ -159,10 +159,12 @@ fn nodes_ready(machines: &[Machine], groups: &[Group], nodes: Result<&BTreeMap<S
             Some(format!("`{}` {problem}", machine.name()))
         })
         .collect();
-    let (mut ready, mut total) = (machines.len() - problems.len(), machines.len());
+    let mut ready = machines.len() - problems.len();
+    let mut total = machines.len();
     for group in groups {
         let is_ready = |machine: &&GroupMachine| launched_node(machine, nodes).is_some_and(|node| node.ready);
-        let (count, min) = (group.machines.iter().filter(is_ready).count(), group.size.min as usize);
+        let count = group.machines.iter().filter(is_ready).count();
+        let min = group.size.min as usize;
         ready += count;
         total += group.machines.len().max(min);
         if count < min {

@@ -31,7 +31,8 @@ pub(super) async fn create(cx: &dyn Apply, plan: ClusterModel) -> Result<(Cluste
     let restore = Restore::open(cx.provider(), &plan).await?;
     let mut plan = ClusterModel { config_contract: restore::config_contract(restore.as_ref(), &plan), ..plan };
     let planned = Spec::require(&plan)?;
-    let (name, cloud) = (planned.id.name.clone(), region_context.cloud.as_ref());
+    let name = planned.id.name.clone();
+    let cloud = region_context.cloud.as_ref();
     check_kubernetes(cloud, planned.kubernetes_version()).await?;
     let summary = format!("Cannot create cluster `{name}`");
     let failed = |error: clouds::Error| Diagnostics::from(diagnostics::apply_error(&summary, &error));
@@ -153,7 +154,8 @@ async fn adopt_machines(run: &Run<'_>, keyring: &Keyring, machines: &[Machine]) 
     let spec = run.spec;
     let types =
         machines.iter().filter_map(|machine| Some(spec.machine_type(spec.nodes.get(&machine.name())?).to_owned())).collect();
-    let (images, fingerprint) = (run.images(types).await?, spec.configs(&keyring.bundle).bundle_fingerprint());
+    let images = run.images(types).await?;
+    let fingerprint = spec.configs(&keyring.bundle).bundle_fingerprint();
     for machine in machines {
         run.recorder.set_machine(spec, machine, spec.talos_version(), spec.schematic.custom());
         run.journal().set_booting(machine);

@@ -144,7 +144,8 @@ impl DataSource for ClusterDataSource {
 }
 
 fn describe(id: Value<String>, cluster: &ExistingCluster, health: Health, ca: Option<String>) -> ClusterData {
-    let (state, region) = (&cluster.state, &cluster.id.region);
+    let state = &cluster.state;
+    let region = &cluster.id.region;
     let url = (!state.api_address.is_empty()).then(|| endpoint(&state.api_address));
     let talos_endpoint = state.talos_api_address.clone().or_else(|| url.as_deref().map(|url| host(url).to_owned()));
     let control_plane = cluster.machines.iter().find(|machine| machine.role == MachineRole::ControlPlane);

@@ -11,7 +11,8 @@ use crate::cluster::spec::groups::{DesiredGroup, is_outdated};
 
 /// Returns what the next apply reverts or completes.
 pub(crate) fn drift_of_groups(spec: &Spec, bundle: Option<&SecretsBundle>, existing: &Groups) -> BTreeSet<String> {
-    let (desired, configs) = (&spec.groups, bundle.map(|bundle| spec.configs(bundle)));
+    let desired = &spec.groups;
+    let configs = bundle.map(|bundle| spec.configs(bundle));
     let mut drift = BTreeSet::new();
     for (pool, desired) in desired {
         let revision = configs.as_ref().and_then(|configs| spec.revision(configs, &desired.node, Trust::New).ok());

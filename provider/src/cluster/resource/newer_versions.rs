@@ -12,7 +12,8 @@ use crate::provider_data::ProviderData;
 pub(super) fn keep(cx: &PlanContext<ProviderData>, prior: &ClusterModel, plan: &mut ClusterModel) {
     let name = prior.name.as_str().unwrap_or_default();
     let keep = |plan: &mut Value<String>, prior: &Value<String>, (product, attribute): (&str, &str)| {
-        let (configured, running) = (plan.as_str().unwrap_or_default(), prior.as_str().unwrap_or_default());
+        let configured = plan.as_str().unwrap_or_default();
+        let running = prior.as_str().unwrap_or_default();
         cx.warn(
             Diagnostic::warning(format!("Cluster `{name}` runs {product} {running}, which is newer than {configured}"))
                 .detail(format!(

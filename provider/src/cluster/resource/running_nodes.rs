@@ -76,7 +76,8 @@ fn changed_kubernetes(spec: &Spec, facts: &Facts, keyring: &Keyring) -> Option<K
 
 /// Returns the fingerprint of the config that a node runs, unless an interrupted apply or someone else has changed it.
 fn verified_config(spec: Option<&Spec>, keyring: &Keyring, facts: &MachineFacts, recorded: &str) -> Option<String> {
-    let (talos, running) = (facts.talos.as_ref().filter(|talos| !talos.has_staged_config)?, facts.config()?);
+    let talos = facts.talos.as_ref().filter(|talos| !talos.has_staged_config)?;
+    let running = facts.config()?;
     if running.fingerprint() == recorded {
         return Some(recorded.to_owned());
     }

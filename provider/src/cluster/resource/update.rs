@@ -30,8 +30,10 @@ pub(super) async fn update(
     prior: ClusterModel,
     mut plan: ClusterModel,
 ) -> Result<(ClusterModel, ClusterPrivate), Diagnostics> {
-    let (planned, prior_spec) = (Spec::require(&plan)?, Spec::parse(&prior));
-    let (id, name) = (&planned.id, &planned.id.name);
+    let planned = Spec::require(&plan)?;
+    let prior_spec = Spec::parse(&prior);
+    let id = &planned.id;
+    let name = &planned.id.name;
     let connection =
         cx.provider().connection_for(&id.to_string(), &id.region.cloud_region, &prior.environment, &prior.account_id).await?;
     let cloud = connection.cloud.as_ref();
@@ -119,7 +121,8 @@ pub(super) async fn update(
     if !anchor.finished {
         cloud.tag_anchor(&anchor, &AnchorTag::Finished).await.map_err(failed)?;
     }
-    let (nodes, drift) = (recorder.nodes_as_planned(&spec, &plan), copies::remaining_drift(&prior.drift));
+    let nodes = recorder.nodes_as_planned(&spec, &plan);
+    let drift = copies::remaining_drift(&prior.drift);
     final_state(ClusterModel { drift, nodes, ..plan.clone() }, keyring, facts)
 }
 

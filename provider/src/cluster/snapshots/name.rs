@@ -28,7 +28,9 @@ impl SnapshotVersions {
 
     /// Returns the name of a snapshot that is taken at this time.
     pub(crate) fn name(&self, time: OffsetDateTime) -> String {
-        let (year, month, day) = (time.year(), u8::from(time.month()), time.day());
+        let year = time.year();
+        let month = u8::from(time.month());
+        let day = time.day();
         let (hour, minute, second) = time.to_hms();
         let talos = self.talos.as_ref().map(|version| format!("-{version}")).unwrap_or_default();
         let kubernetes = self.kubernetes.as_ref().map(|version| format!("{KUBERNETES}{version}")).unwrap_or_default();

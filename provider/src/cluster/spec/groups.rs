@@ -83,7 +83,8 @@ fn desired_group(pool: &WorkerPool, mut node: DesiredNode) -> Option<DesiredGrou
     };
     node.in_group = true;
     node.labels.insert(GROUP_LABEL.to_owned(), node.pool.clone());
-    let (mut spot, mut other_types) = (None, Vec::new());
+    let mut spot = None;
+    let mut other_types = Vec::new();
     if !pool.spot.is_null() {
         let block = pool.spot.known().filter(|block| !block.max_price.is_unknown())?;
         spot = Some(Spot { on_demand_base: number(&block.on_demand_base)?, max_price: block.max_price.known().cloned() });

@@ -136,7 +136,8 @@ fn check_topology(config: &RegionModel, diagnostics: &mut Diagnostics) {
         );
     }
     if let Some(network) = existing_network(config) {
-        let (zones, public_zones) = (network.subnet_ids.keys(), network.public_subnet_ids.keys());
+        let zones = network.subnet_ids.keys();
+        let public_zones = network.public_subnet_ids.keys();
         let path = path!("network", "public_subnet_ids");
         if is_public && !network.public_subnet_ids.is_empty() {
             diagnostics.push(
@@ -190,7 +191,8 @@ fn health_check_warnings(plan: &RegionModel) -> Vec<Diagnostic> {
         return Vec::new();
     }
     let mut warnings = Vec::new();
-    let (tags, max) = (plan.tags_all.known().map_or(0, BTreeMap::len), limits.max_tags);
+    let tags = plan.tags_all.known().map_or(0, BTreeMap::len);
+    let max = limits.max_tags;
     if tags > max {
         warnings.push(
             Diagnostic::warning("The DNS health check gets only some of the tags")

@@ -67,7 +67,8 @@ pub(super) fn plan_update(
             cx.require_replace(path!("topology"));
             return Ok(());
         }
-        let (before, after) = (before.as_str(), after.as_str());
+        let before = before.as_str();
+        let after = after.as_str();
         return Err(Diagnostic::error("The topology of an existing region cannot change")
             .detail(format!(
                 "Existing nodes cannot gain or lose their public addresses. To move from `{before}` to `{after}`:\n\n\

@@ -147,7 +147,8 @@ impl tower::Service<http::Request<Body>> for Http {
         if let Some(target) = self.target.clone() {
             request.headers_mut().insert(TARGET, target);
         }
-        let (response, mut driver_ended) = (self.sender.send_request(request), self.driver_ended.clone());
+        let response = self.sender.send_request(request);
+        let mut driver_ended = self.driver_ended.clone();
         Box::pin(async move {
             tokio::pin!(response);
             tokio::select! {

@@ -162,7 +162,8 @@ mod tests {
         let document = |version: &str| {
             format!("machine: {{type: worker}}\n---\napiVersion: v1alpha1\nkind: KubeletConfig\nimage: kubelet:{version}\n")
         };
-        let (old, new) = (parse(&document("v1.34.1")), parse(&document("v1.35.4")));
+        let old = parse(&document("v1.34.1"));
+        let new = parse(&document("v1.35.4"));
         assert!(old.with_component(Component::Kubelet, &new).documents().is_equivalent(new.documents()));
         assert!(old.with_component(Component::ApiServer, &new).documents().is_equivalent(old.documents()));
     }

@@ -12,7 +12,8 @@ const FLANNEL_PORT: i64 = 4789;
 
 /// Generates the documents of every node.
 pub(super) fn for_all_nodes(context: &Context<'_>) -> Vec<ConfigValue> {
-    let (cluster, bundle) = (context.cluster, context.bundle);
+    let cluster = context.cluster;
+    let bundle = context.bundle;
     let ca = if context.is_control_plane {
         value!({
             "apiVersion": "v1alpha1", "kind": "KubeAPIServerCAConfig",
@@ -76,7 +77,8 @@ fn node(context: &Context<'_>) -> ConfigValue {
 
 /// Generates the additional documents of control-plane nodes.
 pub(super) fn for_control_plane(context: &Context<'_>) -> Vec<ConfigValue> {
-    let (cluster, bundle) = (context.cluster, context.bundle);
+    let cluster = context.cluster;
+    let bundle = context.bundle;
     let probes = ["/livez", "/readyz", "/healthz"].map(|path| value!({ "path": path }));
     // etcd stores the name of the key with each secret, so a different name makes the secrets of older clusters unreadable.
     let secretbox = value!({

@@ -90,7 +90,8 @@ impl Context<'_> {
     }
 
     fn cluster_section(&self) -> ConfigValue {
-        let (bundle, input) = (self.bundle, self.cluster);
+        let bundle = self.bundle;
+        let input = self.cluster;
         let in_main_document = !self.contract.uses_separate_documents();
         let mut cluster = Map::new();
         if in_main_document {

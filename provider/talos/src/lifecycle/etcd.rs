@@ -79,7 +79,8 @@ impl Operation<'_> {
             Ok(match self.etcd_state(others).await {
                 Err(reason) => Check::Pending(reason),
                 Ok(etcd) => {
-                    let (healthy, voters) = (etcd.healthy, etcd.voters());
+                    let healthy = etcd.healthy;
+                    let voters = etcd.voters();
                     let quorum = quorum(voters);
                     if healthy >= quorum {
                         Check::Ready(())

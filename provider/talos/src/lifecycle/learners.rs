@@ -32,7 +32,8 @@ impl Operation<'_> {
         self.wait_until("Waiting for the learners of etcd", || async move {
             let responses = self.talos.each(control_plane, CALL_TIMEOUT, learner_uptime).await;
             let mut seen = seen.lock().await;
-            let (mut stranded, mut joining) = (Vec::new(), None);
+            let mut stranded = Vec::new();
+            let mut joining = None;
             for (address, response) in responses {
                 match response {
                     Ok(Some(uptime)) if seen.is_stranded(&address, uptime, Instant::now()) => stranded.push(address),

@@ -25,7 +25,8 @@ pub struct NoPatchError;
 /// The patches contain only what differs, so they do not contain the secrets that both configs share.
 pub fn diff(from: &MachineConfig, to: &MachineConfig, version: &TalosVersion) -> Result<Vec<Zeroizing<String>>, NoPatchError> {
     let normalize = |config: &MachineConfig| MachineConfig::parse(config.to_yaml(), version).map_err(|_| NoPatchError);
-    let (start, end) = (normalize(from)?, normalize(to)?);
+    let start = normalize(from)?;
+    let end = normalize(to)?;
     let changes = Diff { schema: Schema::new(version.minor()) }.documents(start.documents(), end.documents());
     let candidates = [changes.ok().as_deref().map(merge_patches), json_patch(start.documents(), end.documents())];
     candidates

@@ -281,7 +281,8 @@ fn value_type(value: &ConfigValue) -> &'static str {
 
 /// Merges URLs part by part, as Go does with structs: if the patch has no path, the existing path stays.
 fn merge_urls(old: &str, new: &str) -> String {
-    let (old, new) = (Url::parse(old), Url::parse(new));
+    let old = Url::parse(old);
+    let new = Url::parse(new);
     let pick = |new: &str, old: &str| if new.is_empty() { old.to_owned() } else { new.to_owned() };
     let scheme = pick(new.scheme, old.scheme);
     let authority = pick(new.authority, old.authority);

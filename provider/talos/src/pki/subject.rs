@@ -37,7 +37,8 @@ fn with_organizations<'c>(certificate: &'c [u8], organizations: &[String]) -> Op
         subject.extend(encode(SET, &[&encode(SEQUENCE, &[ORGANIZATION, &value])]));
     }
     let subject = encode(SEQUENCE, &[&subject]);
-    let (before, after) = (fields.get(..SUBJECT)?.concat(), fields.get(SUBJECT + 1..)?.concat());
+    let before = fields.get(..SUBJECT)?.concat();
+    let after = fields.get(SUBJECT + 1..)?.concat();
     Some((encode(SEQUENCE, &[&before, &subject, &after]), algorithm))
 }
 

@@ -182,7 +182,8 @@ impl Validator<'_> {
         }
         for (index, route) in list(interface.at(&["routes"])).iter().enumerate() {
             let path = format!("{path}.routes[{index}]");
-            let (network, gateway) = (non_empty(route.at(&["network"])), non_empty(route.at(&["gateway"])));
+            let network = non_empty(route.at(&["network"]));
+            let gateway = non_empty(route.at(&["gateway"]));
             if network.is_none() && gateway.is_none() {
                 self.add(&path, "set `network` or `gateway`");
             }

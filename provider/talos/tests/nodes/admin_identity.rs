@@ -47,7 +47,8 @@ fn cluster() -> (SecretsBundle, CertificateAuthority, CertificateAuthority) {
         };
         CertificateAuthority::from_pem(text("crt"), &text("key"))
     };
-    let (talos, kubernetes) = (ca("machine"), ca("cluster"));
+    let talos = ca("machine");
+    let kubernetes = ca("cluster");
     (bundle, talos, kubernetes)
 }
 

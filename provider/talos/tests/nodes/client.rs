@@ -28,7 +28,8 @@ async fn connects_to_a_node_without_alpn() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reports_that_the_node_rejects_the_client_certificate() {
-    let (ours, theirs) = (CertificateAuthority::new(), CertificateAuthority::new());
+    let ours = CertificateAuthority::new();
+    let theirs = CertificateAuthority::new();
     let node = FakeNode::start(&theirs, |_, _| version()).await;
     let client = Client::new(&node.address, &ours.identity_that_trusts(&theirs)).unwrap();
     // The TLS alert arrives after the handshake, at a random moment of the call. Every call must report it.
@@ -41,7 +42,8 @@ async fn reports_that_the_node_rejects_the_client_certificate() {
 
 #[tokio::test]
 async fn does_not_trust_a_node_of_another_cluster() {
-    let (ours, theirs) = (CertificateAuthority::new(), CertificateAuthority::new());
+    let ours = CertificateAuthority::new();
+    let theirs = CertificateAuthority::new();
     let node = FakeNode::start(&theirs, |_, _| version()).await;
     let client = Client::new(&node.address, &theirs.identity_that_trusts(&ours)).unwrap();
     let error = client.version().await.unwrap_err();

@@ -78,7 +78,8 @@ impl FakeKubernetesApi {
             let state = Arc::clone(&state);
             async move {
                 while let Ok((tcp, _)) = listener.accept().await {
-                    let (tls, state) = (tls.clone(), Arc::clone(&state));
+                    let tls = tls.clone();
+                    let state = Arc::clone(&state);
                     tokio::spawn(async move {
                         let Ok(stream) = tls.accept(tcp).await else { return };
                         let service = service_fn(move |request| respond(request, Arc::clone(&state)));
@@ -93,7 +94,8 @@ impl FakeKubernetesApi {
 }
 
 async fn respond(request: Request<Incoming>, state: Arc<Mutex<State>>) -> Result<Response<Full<Bytes>>, Infallible> {
-    let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+    let method = request.method().clone();
+    let path = request.uri().path().to_owned();
     let query = request.uri().query().unwrap_or_default().to_owned();
     let body = request.into_body().collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
     let (code, object) = state.lock().unwrap().respond(&method, &path, &query, &body);

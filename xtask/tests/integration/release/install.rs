@@ -21,7 +21,8 @@ impl Drop for Agent<'_> {
 #[test]
 #[ignore = "needs gpg"]
 fn signs_the_checksums_with_a_key_that_the_registries_accept() {
-    let (fixture, home) = (Fixture::with_three_platforms(), tempfile::tempdir().unwrap());
+    let fixture = Fixture::with_three_platforms();
+    let home = tempfile::tempdir().unwrap();
     let _agent = Agent(home.path());
     let gpg = |arguments: &[&str]| {
         let mut gpg = Command::new("gpg");

@@ -92,7 +92,8 @@ fn packages_the_provider_for_the_registries_and_replaces_the_last_release() {
 
 #[test]
 fn creates_identical_files_from_identical_programs() {
-    let (one, two) = (Fixture::with_three_platforms(), Fixture::with_three_platforms());
+    let one = Fixture::with_three_platforms();
+    let two = Fixture::with_three_platforms();
     for program in [PROVIDER, PLUGIN] {
         let file = fs::File::options().append(true).open(two.path("programs/linux_amd64").join(program)).unwrap();
         file.set_modified(std::time::UNIX_EPOCH).unwrap();
@@ -100,7 +101,8 @@ fn creates_identical_files_from_identical_programs() {
     succeeds(one.package().env("TZ", "UTC"));
     succeeds(two.package().env("TZ", "Asia/Tokyo"));
     for folder in ["release/provider", "release/plugin"] {
-        let (one, two) = (one.path(folder), two.path(folder));
+        let one = one.path(folder);
+        let two = two.path(folder);
         assert_eq!(checksums(&one, &names(&one)), checksums(&two, &names(&two)));
     }
 }

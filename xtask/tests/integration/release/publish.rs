@@ -29,7 +29,8 @@ fn publish(fixture: &Fixture) -> Command {
 fn publishes_only_a_complete_release_and_resumes_after_a_failure() {
     let fixture = Fixture::with_three_platforms();
     fs::set_permissions(fixture.write("bin/gh", GH), fs::Permissions::from_mode(0o755)).unwrap();
-    let (clone, remote) = (fixture.path("clone"), fixture.path("remote.git"));
+    let clone = fixture.path("clone");
+    let remote = fixture.path("remote.git");
     let url = format!("https://github.com/inferadb/{PROVIDER}.git");
     fixture.write("gitconfig", format!("[url \"{}\"]\ninsteadOf = {url}\n", remote.display()));
     for file in ["versions.yaml", "LICENSE", "docs/index.md"] {

@@ -29,7 +29,8 @@ impl Release {
         let fixture = Fixture::with_three_platforms();
         succeeds(&mut fixture.package());
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (url, root) = (format!("http://{}", listener.local_addr().unwrap()), fixture.path("release"));
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let root = fixture.path("release");
         thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
                 let head: Vec<_> =
@@ -102,7 +103,8 @@ fn a_damaged_release_or_an_outage_changes_nothing() {
     }
     for (folder, extension, program) in [("plugin", "tar.gz", PLUGIN), ("provider", "zip", PROVIDER)] {
         let path = |platform: &str| release.fixture.path(&format!("release/{folder}/{program}_{VERSION}_{platform}.{extension}"));
-        let (archive, original) = (path("linux_amd64"), fs::read(path("linux_amd64")).unwrap());
+        let archive = path("linux_amd64");
+        let original = fs::read(path("linux_amd64")).unwrap();
         // A valid archive with the right file names.
         fs::copy(path("darwin_arm64"), &archive).unwrap();
         fails(&mut release.install(), "does not have the checksum of the release");

@@ -22,7 +22,8 @@ const INCLUDED: [&str; 9] =
     ["Tax", "Subscription", "Refund", "Credit", "Upfront", "Recurring", "OtherSubscription", "Support", "Discount"];
 
 pub(crate) fn execute(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let (action, input) = (request.action.as_str(), request.json());
+    let action = request.action.as_str();
+    let input = request.json();
     let key = (account.to_owned(), name(&input, account)?);
     let budgets = &mut cloud.state().budgets;
     let not_found = || AwsError::new("NotFoundException", format!("Unable to get budget: {} - the budget doesn't exist.", key.1));

@@ -45,8 +45,10 @@ async fn check(cloud: &Cloud, request: &Request, account: &str) -> Result<Interf
         return Err(AwsError::new("ValidationError", format!("The name '{name}' is not valid for a load balancer")));
     }
     let list = |key: &str| request.parameters.list(key).into_iter().map(str::to_owned).collect::<Vec<_>>();
-    let (subnets, groups) = (list("Subnets"), list("SecurityGroups"));
-    let (mut vpc, mut zones) = (String::new(), BTreeSet::new());
+    let subnets = list("Subnets");
+    let groups = list("SecurityGroups");
+    let mut vpc = String::new();
+    let mut zones = BTreeSet::new();
     for id in &subnets {
         let response = cloud.moto.ec2(caller, "DescribeSubnets", &[("SubnetId.1", id)]).await;
         let response = response.map_err(|_| AwsError::new("SubnetNotFound", format!("The subnet '{id}' does not exist")))?;

@@ -139,7 +139,8 @@ fn with_pending<T>(
 
 fn put(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
     let parts: Vec<&str> = request.target.trim_start_matches('/').split('/').collect();
-    let (id, index) = (parts[1], parts[3].split('?').next().unwrap_or_default());
+    let id = parts[1];
+    let index = parts[3].split('?').next().unwrap_or_default();
     let index: usize = index.parse().map_err(|_| invalid("The block index is invalid"))?;
     if header(request, "x-amz-data-length") != BLOCK_SIZE.to_string() || request.body.len() != BLOCK_SIZE {
         return Err(invalid(format!("Blocks must have {BLOCK_SIZE} bytes, not {}", request.body.len())));

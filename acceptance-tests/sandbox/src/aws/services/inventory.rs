@@ -278,7 +278,8 @@ async fn add_dns(cloud: &Cloud, caller: Caller<'_>, objects: &mut Vec<Object>) -
         objects.push(object("hosted-zone", global, id, zone.text_of("Name"), tags("hostedzone", id).await?));
         let records = get(format!("/2013-04-01/hostedzone/{id}/rrset?maxitems=300"), "ListResourceRecordSets").await?;
         for record in records.all("ResourceRecordSet") {
-            let (name, kind) = (record.text_of("Name"), record.text_of("Type"));
+            let name = record.text_of("Name");
+            let kind = record.text_of("Type");
             if !["SOA", "NS"].contains(&kind) {
                 let key = format!("{id}/{name}/{kind}/{}", record.text_of("SetIdentifier"));
                 objects.push(object("record", global, &key, name, BTreeMap::new()));

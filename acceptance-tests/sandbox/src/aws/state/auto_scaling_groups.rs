@@ -119,7 +119,8 @@ impl Hook {
 impl Group {
     /// Sets a tag within the limits of the user guide, "Tag naming and usage restrictions".
     pub(crate) fn set_tag(&mut self, tag: &Parameters) -> Result<(), AwsError> {
-        let (key, value) = (tag.get("Key").unwrap_or_default(), tag.get("Value").unwrap_or_default());
+        let key = tag.get("Key").unwrap_or_default();
+        let value = tag.get("Value").unwrap_or_default();
         if !(1..=128).contains(&key.chars().count()) || value.chars().count() > 256 || key.starts_with("aws:") {
             return Err(invalid(format!("The tag '{key}' is not valid")));
         }

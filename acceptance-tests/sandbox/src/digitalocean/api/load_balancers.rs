@@ -10,7 +10,8 @@ use crate::digitalocean::state::{Refusal, State, items, merge, require};
 const KIND: &str = "load_balancer";
 
 pub(super) fn create(state: &mut State, body: &Json) -> Result<Json, Refusal> {
-    let (mut balancer, id) = (build(state, body)?, state.uuid());
+    let mut balancer = build(state, body)?;
+    let id = state.uuid();
     merge(&mut balancer, &json!({ "id": id, "ip": "" }));
     let address = Ipv4Addr::from_bits(state.load_balancer_base.to_bits() + state.number());
     let outcome = if state.config.failing_kind == Some(KIND) {
@@ -44,7 +45,8 @@ fn build(state: &State, body: &Json) -> Result<Json, Refusal> {
     merge(&mut balancer, body);
     merge(&mut balancer, &json!({ "region": catalog::region(&body["region"])?, "status": "new" }));
     require(balancer["type"] == "REGIONAL", "The sandbox has no network load balancers, whose packets Talos would drop")?;
-    let (rules, check) = (items(&body["forwarding_rules"]), &body["health_check"]);
+    let rules = items(&body["forwarding_rules"]);
+    let check = &body["health_check"];
     let is_tcp = |rule: &Json| rule["entry_protocol"] == "tcp" && rule["target_protocol"] == "tcp";
     require(!rules.is_empty() && rules.iter().all(is_tcp) && check["protocol"] == "tcp", "The sandbox has only TCP")?;
     // Limits from TFD.

@@ -125,7 +125,8 @@ impl Route {
     fn page(&self, state: &State, request: &Request<'_>, all: &[Json]) -> Json {
         let number =
             |name: &str, default: usize| request.query.get(name).and_then(|text| text.parse().ok()).unwrap_or(default).max(1);
-        let (page, size) = (number("page", 1), number("per_page", 20).min(state.config.page_size));
+        let page = number("page", 1);
+        let size = number("per_page", 20).min(state.config.page_size);
         let mut links = json!({});
         if page * size < all.len() {
             links["pages"] = json!({ "next": format!("https://api.digitalocean.com{}?page={}", self.path, page + 1) });

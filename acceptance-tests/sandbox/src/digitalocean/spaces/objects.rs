@@ -30,7 +30,8 @@ impl Bucket {
 }
 
 pub(super) fn execute(bucket: &mut Bucket, request: &Request<'_>, page_size: usize) -> Reply {
-    let (key, prefix) = (&request.key, request.parameter("prefix"));
+    let key = &request.key;
+    let prefix = request.parameter("prefix");
     match request.action() {
         "PutObject" if request.header("if-none-match") == "*" && bucket.current(key).is_some() => {
             refuse(412, "PreconditionFailed")

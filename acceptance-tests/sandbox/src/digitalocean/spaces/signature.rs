@@ -14,7 +14,9 @@ pub(super) fn check(request: &Request<'_>) -> Result<(), Refusal> {
         request.header("authorization").split([' ', ',']).find_map(|word| word.strip_prefix(name)).unwrap_or_default()
     };
     let Some((KEY_ID, scope)) = field("Credential=").split_once('/') else { return refuse(403, "InvalidAccessKeyId") };
-    let (method, uri, names) = (&request.parts.method, &request.parts.uri, field("SignedHeaders="));
+    let method = &request.parts.method;
+    let uri = &request.parts.uri;
+    let names = field("SignedHeaders=");
     let pairs = uri.query().unwrap_or_default().split_terminator('&');
     let mut query: Vec<String> =
         pairs.map(|pair| if pair.contains('=') { pair.to_owned() } else { format!("{pair}=") }).collect();

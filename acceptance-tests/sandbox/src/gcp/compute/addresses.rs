@@ -19,7 +19,8 @@ pub(super) fn external(state: &mut State) -> Ipv4Addr {
 /// Returns a free address in a subnet for the object with this key.
 pub(super) fn internal(state: &mut State, key: &str, subnet: &Json) -> Outcome<Ipv4Addr> {
     let is_in_region = region_of(scope_of(key_of(subnet))) == region_of(scope_of(key));
-    let (start, subnet) = (state.number() as usize, follow(state, subnet));
+    let start = state.number() as usize;
+    let subnet = follow(state, subnet);
     require(is_in_region && subnet["purpose"] == "PRIVATE", "The subnet must be a regular one in the same region.")?;
     let range = text(&subnet["ipCidrRange"]).parse::<Ipv4Net>().unwrap_or_default();
     let used = state.objects.values().flat_map(|it| [&it["address"], &it["IPAddress"], &it["networkInterfaces"][0]["networkIP"]]);

@@ -19,7 +19,8 @@ pub(super) fn policy(policy: &mut Json) -> Outcome<()> {
     let everyone = json!({ "versionedExpr": "SRC_IPS_V1", "config": { "srcIpRanges": ["*"] } });
     let rules = json!([{ "priority": DEFAULT_PRIORITY, "action": "allow", "match": everyone }]);
     set_defaults(policy, &json!({ "type": "CLOUD_ARMOR", "rules": rules }));
-    let (rules, mut priorities) = (items(&policy["rules"]), BTreeSet::new());
+    let rules = items(&policy["rules"]);
+    let mut priorities = BTreeSet::new();
     for rule in rules {
         require(priorities.insert(number(&rule["priority"])), "Cannot have rules with the same priorities.")?;
         // Actions such as `deny(403)` are for HTTP (`gcloud compute security-policies rules create --help`).

@@ -28,9 +28,11 @@ pub(super) fn image(state: &mut State, key: &str, image: &mut Json) -> Outcome<(
 }
 
 pub(super) fn disk(state: &mut State, key: &str, disk: &mut Json) -> Outcome<()> {
-    let (image, types) = (follow(state, &disk["sourceImage"]), format!("{}/diskTypes/", scope_of(key)));
+    let image = follow(state, &disk["sourceImage"]);
+    let types = format!("{}/diskTypes/", scope_of(key));
     set_defaults(disk, &json!({ "sizeGb": image["diskSizeGb"], "type": format!("{types}pd-standard") }));
-    let (size, kind) = (number(&disk["sizeGb"]), key_of(&disk["type"]));
+    let size = number(&disk["sizeGb"]);
+    let kind = key_of(&disk["type"]);
     require(kind.strip_prefix(&types).is_some_and(|name| TYPES.contains(&name)), "The disk type must be a URL in the zone.")?;
     require(size >= number(&image["diskSizeGb"]).max(1), "Requested disk size cannot be smaller than the image size.")?;
     let computed = json!({ "status": "READY", "sizeGb": size.to_string(), "type": link(kind), "sourceImageId": image["id"] });

@@ -47,7 +47,8 @@ pub(super) fn act(state: &mut State, key: &str, group: &mut Json, verb: &str, bo
     require(!items(&body["instances"]).is_empty(), "Required field 'resource.instances' not specified")?;
     let mut members = state.hidden.members.clone();
     for instance in items(&body["instances"]).iter().map(|it| key_of(&it["instance"])) {
-        let (interface, pair) = (&state.get(instance)?["networkInterfaces"][0], (key.to_owned(), instance.to_owned()));
+        let interface = &state.get(instance)?["networkInterfaces"][0];
+        let pair = (key.to_owned(), instance.to_owned());
         require(scope_of(instance) == scope_of(key), "The instance must be in the zone of the group.")?;
         set_defaults(group, &json!({ "network": interface["network"], "subnetwork": interface["subnetwork"] }));
         // kubernetes/ingress-gce#282 and #1074.

@@ -39,9 +39,11 @@ fn is_spot(instance: &Json) -> bool {
 
 /// Checks what instances and templates share (Disc, `Metadata`, `Tags` and `Scheduling`).
 pub(super) fn check_properties(instance: &Json) -> Outcome<()> {
-    let (mut keys, mut total) = (BTreeSet::new(), 0);
+    let mut keys = BTreeSet::new();
+    let mut total = 0;
     for item in items(&instance["metadata"]["items"]) {
-        let (key, size) = (text(&item["key"]), text(&item["value"]).len());
+        let key = text(&item["key"]);
+        let size = text(&item["value"]).len();
         let is_valid = (1..128).contains(&key.len()) && key.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
         require(is_valid && keys.insert(key), &format!("The metadata key '{key}' is invalid or repeated."))?;
         total += key.len() + size;
@@ -111,7 +113,8 @@ pub(super) fn create(state: &mut State, key: &str, instance: &mut Json) -> Outco
         "name": name, "sizeGb": parameters["diskSizeGb"], "type": parameters["diskType"], "labels": parameters["labels"],
         "sourceImage": parameters["sourceImage"], "diskEncryptionKey": instance["disks"][0]["diskEncryptionKey"],
     });
-    let (disk_key, image) = (format!("{zone}/disks/{name}"), key_of(&parameters["sourceImage"]).to_owned());
+    let disk_key = format!("{zone}/disks/{name}");
+    let image = key_of(&parameters["sourceImage"]).to_owned();
     resources::insert(state, &disk_key, disk, disks::disk)?;
     set_defaults(&mut instance["disks"][0], &json!({ "source": link(&disk_key), "autoDelete": false, "type": "PERSISTENT" }));
     set_defaults(&mut instance["scheduling"], &json!({ "provisioningModel": "STANDARD" }));
@@ -133,7 +136,8 @@ fn power_on(instance: &mut Json) -> Option<Ipv4Addr> {
 
 fn boot(state: &mut State, key: &str, private_ip: Ipv4Addr, image: &str) {
     let Some(instance) = state.objects.get_mut(key).filter(|it| it["status"] == "PROVISIONING") else { return };
-    let (public_ip, instance) = (power_on(instance), instance.clone());
+    let public_ip = power_on(instance);
+    let instance = instance.clone();
     if state.config.runs_nodes && !networks::reaches_internet(state, &instance["networkInterfaces"][0]) {
         state.violations.push(format!("`{key}` cannot pull images: it has neither an external address nor Cloud NAT"));
     }
@@ -162,7 +166,8 @@ fn boot(state: &mut State, key: &str, private_ip: Ipv4Addr, image: &str) {
 }
 
 pub(super) fn act(state: &mut State, key: &str, instance: &mut Json, verb: &str, body: &Json) -> Outcome<()> {
-    let (id, is_stopped) = (last_part(key).to_owned(), instance["status"] == "TERMINATED");
+    let id = last_part(key).to_owned();
+    let is_stopped = instance["status"] == "TERMINATED";
     match (verb, is_stopped) {
         ("setMetadata" | "setTags", _) => {
             let field = &mut instance[if verb == "setTags" { "tags" } else { "metadata" }];

@@ -34,7 +34,8 @@ pub(super) fn backend_service(state: &State, key: &str, service: &mut Json) -> O
     );
     require(items(&service["healthChecks"]).len() == 1, "A backend service needs exactly one health check.")?;
     check_scope(key, &service["healthChecks"][0])?;
-    let (backends, region) = (items(&service["backends"]), region_of(scope_of(key)));
+    let backends = items(&service["backends"]);
+    let region = region_of(scope_of(key));
     let is_proxied = region.is_empty() || text(&service["loadBalancingScheme"]).ends_with("_MANAGED");
     let mode = |backend: &Json| backend["balancingMode"].as_str().unwrap_or("UTILIZATION").to_owned();
     for backend in backends {
@@ -85,7 +86,8 @@ pub(super) fn forwarding_rule(state: &mut State, key: &str, rule: &mut Json) -> 
 }
 
 fn address(state: &mut State, key: &str, rule: &Json) -> Outcome {
-    let (wanted, is_internal) = (&rule["IPAddress"], text(&rule["loadBalancingScheme"]).starts_with("INTERNAL"));
+    let wanted = &rule["IPAddress"];
+    let is_internal = text(&rule["loadBalancingScheme"]).starts_with("INTERNAL");
     if wanted.is_null() {
         let address =
             if is_internal { addresses::internal(state, key, &rule["subnetwork"])? } else { addresses::external(state) };

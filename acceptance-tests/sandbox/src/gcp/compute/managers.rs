@@ -82,7 +82,8 @@ pub(super) fn act(state: &mut State, manager: &mut Json, verb: &str, request: &R
         "setInstanceTemplate" => set_template(state, manager, &request.body["instanceTemplate"])?,
         // Both reduce the size (Disc).
         "abandonInstances" | "deleteInstances" => {
-            let (members, named) = (staying(state, manager), items(&request.body["instances"]).iter().map(key_of));
+            let members = staying(state, manager);
+            let named = items(&request.body["instances"]).iter().map(key_of);
             let (named, others): (Vec<_>, Vec<_>) = named.partition(|key| members.iter().any(|member| member == key));
             if !others.is_empty() && request.body["skipInstancesOnValidationError"] != true {
                 return Err(Refusal::invalid(format!("{others:?} is not a member of the group, or is already leaving it.")));
@@ -134,7 +135,8 @@ pub(in crate::gcp) fn reconcile(state: &mut State) {
 }
 
 fn launch(state: &mut State, manager: &Json, key: &str) {
-    let (zone, mut instance) = (scope_of(key), follow(state, &manager["instanceTemplate"])["properties"].clone());
+    let zone = scope_of(key);
+    let mut instance = follow(state, &manager["instanceTemplate"])["properties"].clone();
     instance["name"] = last_part(key).into();
     instance["machineType"] = format!("{zone}/machineTypes/{}", text(&instance["machineType"])).into();
     if let Some(disk_type) = instance.pointer_mut("/disks/0/initializeParams/diskType") {
@@ -153,7 +155,8 @@ fn launch(state: &mut State, manager: &Json, key: &str) {
 
 /// Also lists instances that do not exist yet (Disc, `ManagedInstance`).
 pub(super) fn instances(state: &State, key: &str) -> Outcome<Vec<Json>> {
-    let (manager, hidden) = (state.get(key)?, &state.hidden);
+    let manager = state.get(key)?;
+    let hidden = &state.hidden;
     let is_missing = |name: &&String| !state.objects.contains_key(*name) && !hidden.leaving.contains_key(*name);
     let names =
         state.members(key_of(&manager["instanceGroup"])).chain(hidden.managed.get(key).into_iter().flatten().filter(is_missing));

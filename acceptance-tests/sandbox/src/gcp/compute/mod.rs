@@ -71,7 +71,8 @@ impl<'a> Call<'a> {
     pub(super) fn execute(&self, state: &mut State) -> Outcome {
         check_project(self.project)?;
         catalog::check_scope(&self.scope)?;
-        let (key, request) = (&format!("{}/{}/{}", self.scope, self.kind, self.name), self.request);
+        let key = &format!("{}/{}/{}", self.scope, self.kind, self.name);
+        let request = self.request;
         let page = |name: &str, all: Vec<Json>| Ok(request.page(name, &all, state.config.page_size));
         match (self.kind, self.verb) {
             (_, "list" | "aggregatedList") => self.list(state),

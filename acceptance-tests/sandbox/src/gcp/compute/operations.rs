@@ -31,7 +31,8 @@ pub(super) fn run(
         }),
         Err(refusal) => return Err(refusal),
     };
-    let (id, scope) = (state.id(), scope_of(target));
+    let id = state.id();
+    let scope = scope_of(target);
     let key = format!("{scope}/operations/operation-{id}");
     let operation = json!({
         "kind": "compute#operation", "id": id, "name": format!("operation-{id}"), "selfLink": link(&key),

@@ -30,7 +30,9 @@ pub(super) fn insert(
     mut object: Json,
     prepare: fn(&mut State, &str, &mut Json) -> Outcome<()>,
 ) -> Outcome<()> {
-    let (kind, scope, name) = (kind_of(key), scope_of(key), text(&object["name"]));
+    let kind = kind_of(key);
+    let scope = scope_of(key);
+    let name = text(&object["name"]);
     require(is_name(name), &format!("Invalid value for field 'resource.name': '{name}'. Must comply with RFC 1035."))?;
     require(text(&object["description"]).len() <= 2048, "The description must have at most 2048 characters.")?;
     check_labels(&object["labels"])?;

@@ -32,10 +32,12 @@ fn targets<'s>(state: &'s State, service: &Json, group: &Json) -> Vec<Target<'s>
     // Ports default to 80 (Disc).
     let port_of = |json: &Json| json["port"].as_u64().and_then(|port| u16::try_from(port).ok()).unwrap_or(80);
     let named = items(&follow(state, group)["namedPorts"]).iter().find(|named| named["name"] == service["portName"]);
-    let (port, probe) = (port_of(named.unwrap_or(&Json::Null)), probe(follow(state, &service["healthChecks"][0])));
+    let port = port_of(named.unwrap_or(&Json::Null));
+    let probe = probe(follow(state, &service["healthChecks"][0]));
     let checked = if probe["portSpecification"] == "USE_SERVING_PORT" { port } else { port_of(probe) };
     let proxies = networks::proxy_subnet(state, scope_of(key_of(&service["selfLink"])), &follow(state, group)["network"]);
-    let (google, proxies) = (json!(GOOGLE), proxies.map(|subnet| json!([subnet["ipCidrRange"]])));
+    let google = json!(GOOGLE);
+    let proxies = proxies.map(|subnet| json!([subnet["ipCidrRange"]]));
     let target = |instance: &'s Json| {
         let address = text(&instance["networkInterfaces"][0]["networkIP"]).parse().ok();
         let reach =

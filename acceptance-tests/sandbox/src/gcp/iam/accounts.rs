@@ -11,7 +11,8 @@ pub(in crate::gcp) fn is_known(state: &State, email: &str) -> bool {
 }
 
 pub(in crate::gcp) fn create(state: &mut State, request: &Request, _: &str) -> Outcome {
-    let (id, given) = (text(&request.body["accountId"]), &request.body["serviceAccount"]);
+    let id = text(&request.body["accountId"]);
+    let given = &request.body["serviceAccount"];
     require((6..=30).contains(&id.len()) && is_name(id), "The account ID must have 6 to 30 characters of RFC 1035.")?;
     require(text(&given["displayName"]).len() <= 100 && text(&given["description"]).len() <= 256, "A text is too long.")?;
     let key = format!("serviceAccounts/{id}@{PROJECT}.iam.gserviceaccount.com");

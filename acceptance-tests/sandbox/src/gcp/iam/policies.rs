@@ -49,7 +49,8 @@ pub(in crate::gcp) fn get(state: &mut State, request: &Request, key: &str) -> Ou
 }
 
 pub(in crate::gcp) fn set(state: &mut State, request: &Request, key: &str) -> Outcome {
-    let (old, given) = (current(state, request, key)?, &request.body["policy"]);
+    let old = current(state, request, key)?;
+    let given = &request.body["policy"];
     if given.get("etag").is_some_and(|etag| *etag != old["etag"]) {
         return Err(Refusal::new(
             409,

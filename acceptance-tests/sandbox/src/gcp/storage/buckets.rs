@@ -8,7 +8,8 @@ use crate::json::{merge, number, set_defaults, text};
 
 pub(in crate::gcp) fn insert(state: &mut State, request: &Request, _: &str) -> Outcome {
     check_project(request.parameter("project"))?;
-    let (name, mut bucket) = (text(&request.body["name"]), request.body.clone());
+    let name = text(&request.body["name"]);
+    let mut bucket = request.body.clone();
     // Docs, "Bucket names". A name with dots needs a verified domain.
     let is_valid = (3..=63).contains(&name.len()) && is_lower_case(name, "-_") && name.trim_matches(['-', '_']) == name;
     require(is_valid && !name.starts_with("goog") && !name.contains("google"), &format!("Invalid bucket name: '{name}'"))?;

@@ -34,7 +34,9 @@ fn retire(state: &mut State, bucket: &str, index: usize) {
 }
 
 pub(super) fn store(state: &mut State, given: &Json, generation_to_match: &str, content: Bytes) -> Outcome {
-    let (bucket, name, mut metadata) = (text(&given["bucket"]), text(&given["name"]), given.clone());
+    let bucket = text(&given["bucket"]);
+    let name = text(&given["name"]);
+    let mut metadata = given.clone();
     state.get(&format!("b/{bucket}"))?;
     check_precondition(live(state, bucket, name).map_or(&Json::Null, |old| &old.metadata["generation"]), generation_to_match)?;
     if let Ok(index) = position(state, (bucket, name), "") {

@@ -15,7 +15,8 @@ pub(in crate::gcp) fn start(state: &mut State, request: &Request, key: &str) -> 
     if request.query.contains_key("upload_id") {
         return append(state, request, key);
     }
-    let (kind, generation_to_match) = (request.parameter("uploadType"), request.parameter("ifGenerationMatch").to_owned());
+    let kind = request.parameter("uploadType");
+    let generation_to_match = request.parameter("ifGenerationMatch").to_owned();
     let mut metadata = json!({ "bucket": state.get(&format!("b/{}", split(key).0))?["name"], "name": request.parameter("name") });
     if kind == "resumable" {
         merge(&mut metadata, &request.body);
@@ -54,7 +55,8 @@ pub(in crate::gcp) fn append(state: &mut State, request: &Request, key: &str) ->
         return Ok(Reply::Json(result.clone()));
     }
     let (offset, total) = content_range(request).ok_or_else(|| Refusal::invalid("Failed to parse Content-Range header."))?;
-    let (stored, size) = (upload.content.len(), request.bytes.len());
+    let stored = upload.content.len();
+    let size = request.bytes.len();
     require(offset <= stored, "The upload offset exceeds the already uploaded size.")?;
     require(total == Some(offset + size) || size.is_multiple_of(QUANTUM), "The size of a chunk must be a multiple of 256 KiB.")?;
     upload.content.extend(request.bytes.get(stored - offset..).unwrap_or_default());

@@ -94,7 +94,9 @@ fn try_config(call: &Call, current: MachineConfig, new: MachineConfig, timeout: 
         Some(node.trials)
     });
     activate(&call.runtime, &call.id, call.boot, new);
-    let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+    let runtime = Arc::clone(&call.runtime);
+    let id = call.id.clone();
+    let boot = call.boot;
     call.runtime.spawn(&call.id, async move {
         tokio::time::sleep(timeout).await;
         let previous = runtime.state.update(|state| {
@@ -131,7 +133,8 @@ fn activate(runtime: &Arc<Runtime>, id: &str, boot: u64, config: MachineConfig) 
     if let Some(previous) = previous {
         renew_certificate(runtime, id, &previous, &config);
         registration::update(runtime, id);
-        let (shared, node) = (Arc::clone(runtime), id.to_owned());
+        let shared = Arc::clone(runtime);
+        let node = id.to_owned();
         runtime.spawn(id, async move {
             tokio::time::sleep(shared.timing.controllers).await;
             shared.state.update(|state| {

@@ -60,7 +60,8 @@ pub(super) fn renew_certificate(runtime: &Arc<Runtime>, id: &str, previous: &Mac
     if let Some(signer) = available {
         return replace_certificate(runtime, id, config, &signer);
     }
-    let (shared, node) = (Arc::clone(runtime), id.to_owned());
+    let shared = Arc::clone(runtime);
+    let node = id.to_owned();
     runtime.spawn(id, async move {
         let configs = shared.state.wait_for(|state| {
             let config = state.nodes.get(&node)?.config.as_ref()?;

@@ -139,9 +139,13 @@ fn watch(call: &Call) -> Result<Reply, Status> {
         node.resources.events.len()
     };
     let first: Vec<Result<Bytes, Status>> = first.iter().map(|message| Ok(message.encode_to_vec().into())).collect();
-    let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+    let runtime = Arc::clone(&call.runtime);
+    let id = call.id.clone();
+    let boot = call.boot;
     let later = stream::unfold((changes, sent), move |(mut changes, mut sent)| {
-        let (runtime, id, request) = (Arc::clone(&runtime), id.clone(), request.clone());
+        let runtime = Arc::clone(&runtime);
+        let id = id.clone();
+        let request = request.clone();
         async move {
             loop {
                 let new: Vec<Event> = {
@@ -168,7 +172,8 @@ fn watch(call: &Call) -> Result<Reply, Status> {
 /// Returns the events that a watch starts with: past ones, or the current resources.
 fn initial_events(request: &WatchRequest, resources: &Resources) -> Vec<Event> {
     let options = request.options.clone().unwrap_or_default();
-    let (namespace, kind) = (request.namespace.as_str(), request.r#type.as_str());
+    let namespace = request.namespace.as_str();
+    let kind = request.r#type.as_str();
     if options.tail_events > 0 {
         let past: Vec<&Event> = resources.events.iter().filter(|event| is_watched(event, request)).collect();
         let from = past.len().saturating_sub(usize::try_from(options.tail_events).unwrap_or(0));

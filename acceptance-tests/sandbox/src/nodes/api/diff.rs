@@ -16,9 +16,11 @@ enum Step {
 
 fn steps(old: &[&str], new: &[&str]) -> Vec<Step> {
     let head = old.iter().zip(new).take_while(|(a, b)| a == b).count();
-    let (old_rest, new_rest) = (&old[head..], &new[head..]);
+    let old_rest = &old[head..];
+    let new_rest = &new[head..];
     let tail = old_rest.iter().rev().zip(new_rest.iter().rev()).take_while(|(a, b)| a == b).count();
-    let (old_mid, new_mid) = (&old_rest[..old_rest.len() - tail], &new_rest[..new_rest.len() - tail]);
+    let old_mid = &old_rest[..old_rest.len() - tail];
+    let new_mid = &new_rest[..new_rest.len() - tail];
     let mut steps = vec![Step::Both; head];
     if old_mid.len().saturating_mul(new_mid.len()) > TABLE_LIMIT {
         steps.extend(vec![Step::Old; old_mid.len()]);
@@ -35,7 +37,8 @@ fn steps(old: &[&str], new: &[&str]) -> Vec<Step> {
                 };
             }
         }
-        let (mut i, mut j) = (0, 0);
+        let mut i = 0;
+        let mut j = 0;
         while i < old_mid.len() || j < new_mid.len() {
             if i < old_mid.len() && j < new_mid.len() && old_mid[i] == new_mid[j] {
                 steps.push(Step::Both);
@@ -58,7 +61,8 @@ pub(super) fn unified(old: &str, new: &str) -> String {
     if old == new {
         return String::new();
     }
-    let (old, new): (Vec<&str>, Vec<&str>) = (old.lines().collect(), new.lines().collect());
+    let old: Vec<&str> = old.lines().collect();
+    let new: Vec<&str> = new.lines().collect();
     let steps = steps(&old, &new);
     let changed: Vec<usize> = (0..steps.len()).filter(|index| steps[*index] != Step::Both).collect();
     let mut out = String::from("--- a\n+++ b\n");
@@ -72,8 +76,10 @@ pub(super) fn unified(old: &str, new: &str) -> String {
         }
         let to = (last + CONTEXT + 1).min(steps.len());
         let count = |steps: &[Step], except: Step| steps.iter().filter(|step| **step != except).count();
-        let (mut i, mut j) = (count(&steps[..from], Step::New), count(&steps[..from], Step::Old));
-        let (old_lines, new_lines) = (count(&steps[from..to], Step::New), count(&steps[from..to], Step::Old));
+        let mut i = count(&steps[..from], Step::New);
+        let mut j = count(&steps[..from], Step::Old);
+        let old_lines = count(&steps[from..to], Step::New);
+        let new_lines = count(&steps[from..to], Step::Old);
         let start = |at: usize, lines: usize| if lines == 0 { at } else { at + 1 };
         let _ = writeln!(out, "@@ -{},{old_lines} +{},{new_lines} @@", start(i, old_lines), start(j, new_lines));
         for step in &steps[from..to] {

@@ -27,9 +27,12 @@ pub(super) fn stream(call: &Call) -> Result<Reply, Status> {
         first.extend(events[events.len().saturating_sub(tail)..].iter().cloned().map(Ok));
         events.len()
     };
-    let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+    let runtime = Arc::clone(&call.runtime);
+    let id = call.id.clone();
+    let boot = call.boot;
     let later = stream::unfold((changes, sent), move |(mut changes, sent)| {
-        let (runtime, id) = (Arc::clone(&runtime), id.clone());
+        let runtime = Arc::clone(&runtime);
+        let id = id.clone();
         async move {
             loop {
                 let new: Vec<Result<Bytes, Status>> = {

@@ -53,7 +53,9 @@ async fn apply(call: &Call) -> Result<Reply, Status> {
         "Dry run summary:\nNode is running in maintenance mode and does not have a config yet."
             .clone_into(&mut answer.mode_details);
     } else {
-        let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+        let runtime = Arc::clone(&call.runtime);
+        let id = call.id.clone();
+        let boot = call.boot;
         call.runtime.spawn_until_terminated(&call.id, async move {
             // The answer must arrive before the node installs Talos and reboots.
             tokio::time::sleep(runtime.timing.down / 5).await;

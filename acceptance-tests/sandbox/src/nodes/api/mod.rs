@@ -101,7 +101,9 @@ impl Call {
 
     /// Shuts the node down in the background.
     fn shut_down(&self, reboot: bool) {
-        let (runtime, id, boot) = (Arc::clone(&self.runtime), self.id.clone(), self.boot);
+        let runtime = Arc::clone(&self.runtime);
+        let id = self.id.clone();
+        let boot = self.boot;
         self.runtime.spawn_until_terminated(&self.id, async move { runtime.shut_down(&id, boot, reboot).await });
     }
 }
@@ -165,7 +167,9 @@ async fn answer_route(
 ) -> Result<Reply, Status> {
     let call = |target: &Target| {
         let node = target.node.clone();
-        let (runtime, path, message) = (Arc::clone(runtime), path.to_owned(), message.clone());
+        let runtime = Arc::clone(runtime);
+        let path = path.to_owned();
+        let message = message.clone();
         let roles = if client.maintenance { Roles::maintenance() } else { Roles::of(&client.organizations) };
         let maintenance = client.maintenance;
         async move {
@@ -180,7 +184,8 @@ async fn answer_route(
     };
     let answers = join_all(targets.iter().map(call)).await;
     let is_stream = grpc::is_stream(path);
-    let (mut unary, mut streams) = (Vec::new(), Vec::new());
+    let mut unary = Vec::new();
+    let mut streams = Vec::new();
     for (target, answer) in targets.into_iter().zip(answers) {
         let metadata = Metadata { hostname: target.name.clone(), error: String::new(), status: None };
         match answer {

@@ -34,7 +34,8 @@ pub(super) fn route(state: &State, endpoint: &str, maintenance: bool, path: &str
     let values = |name: &str| -> Vec<String> {
         headers.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned()).collect()
     };
-    let (mut node, mut nodes) = (values("node"), values("nodes"));
+    let mut node = values("node");
+    let mut nodes = values("nodes");
     if node.len() > 1 {
         return Err(Status::invalid_argument("node metadata must be single-valued"));
     }

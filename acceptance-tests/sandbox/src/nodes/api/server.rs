@@ -20,7 +20,8 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Opens the port until the node's API changes to or from maintenance mode.
 pub(crate) fn open(runtime: &Arc<Runtime>, id: &str, maintenance: bool) {
-    let (shared, endpoint) = (Arc::clone(runtime), id.to_owned());
+    let shared = Arc::clone(runtime);
+    let endpoint = id.to_owned();
     port::open(
         runtime,
         id,

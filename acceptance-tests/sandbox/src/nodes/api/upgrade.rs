@@ -30,7 +30,9 @@ pub(super) async fn upgrade(call: &Call) -> Result<Reply, Status> {
         check_etcd(&call.runtime.state.read(), &call.id)
             .map_err(|error| Status::unknown(format!("error validating etcd for upgrade: {error}")))?;
     }
-    let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+    let runtime = Arc::clone(&call.runtime);
+    let id = call.id.clone();
+    let boot = call.boot;
     call.runtime.spawn_until_terminated(&call.id, async move { run_sequence(&runtime, &id, boot, &installer).await });
     let message = wire::Upgrade { metadata: None, ack: "Upgrade request received".to_owned(), actor_id: uuid() };
     Ok(Reply::message(&wire::UpgradeResponse { messages: vec![message] }))
@@ -138,7 +140,9 @@ pub(super) fn install(call: &Call) -> Result<Reply, Status> {
     })?;
     call.update(|node| node.installing = true);
     let (sender, receiver) = mpsc::unbounded_channel::<Result<Bytes, Status>>();
-    let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+    let runtime = Arc::clone(&call.runtime);
+    let id = call.id.clone();
+    let boot = call.boot;
     call.runtime.spawn(&call.id, async move {
         use lifecycle_service_install_progress::Response;
         let send = |response| {

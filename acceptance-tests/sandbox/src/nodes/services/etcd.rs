@@ -36,7 +36,8 @@ fn next_action(state: &State, id: &str) -> Option<Action> {
 
 /// Runs etcd during one boot.
 pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
-    let (state, timing) = (&runtime.state, runtime.timing);
+    let state = &runtime.state;
+    let timing = runtime.timing;
     // Only the boot in which a member joins promotes it. After a reboot, a learner stays one.
     let mut joined = false;
     // Talos reads the arguments when the service starts: at boot, and for a bootstrap.
@@ -166,7 +167,8 @@ async fn run_member(runtime: &Arc<Runtime>, id: &str, boot: u64, data: EtcdData,
 
 /// Starts a member, promotes it to a voter if it has just joined, and runs kube-apiserver next to it.
 async fn start_member(runtime: &Arc<Runtime>, id: &str, boot: u64, data: EtcdData, joined: bool) {
-    let (state, timing) = (&runtime.state, runtime.timing);
+    let state = &runtime.state;
+    let timing = runtime.timing;
     let set_health = |health| {
         state.update(|state| {
             if let Some(node) = state.in_boot(id, boot) {
@@ -183,7 +185,8 @@ async fn start_member(runtime: &Arc<Runtime>, id: &str, boot: u64, data: EtcdDat
     state.update(|state| {
         if let Some(node) = state.in_boot(id, boot) {
             node.set_service("etcd", "Running", "Started task etcd for container etcd");
-            let (name, address) = (node.hostname(), node.etcd_address());
+            let name = node.hostname();
+            let address = node.etcd_address();
             if let Some(member) = state.etcd[data.cluster].members.iter_mut().find(|member| member.id == data.member) {
                 member.name = name;
                 // Talos updates the peer URLs (`internal/app/machined/pkg/controllers/etcd/advertised_peer.go`).

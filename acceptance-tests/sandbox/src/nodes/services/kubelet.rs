@@ -28,7 +28,8 @@ pub(crate) async fn run(runtime: Arc<Runtime>, id: String, boot: u64) {
 }
 
 async fn start(runtime: &Runtime, id: &str, boot: u64) {
-    let (state, timing) = (&runtime.state, runtime.timing);
+    let state = &runtime.state;
+    let timing = runtime.timing;
     pull_image(runtime, id, boot).await;
     let error = |state: &State| state.nodes.get(id)?.config.as_ref()?.kubelet_error();
     let current_error = || error(&state.read());
@@ -120,7 +121,8 @@ async fn wait_for_api_servers(runtime: &Runtime, id: &str, boot: u64) {
 
 /// Registers the node, and makes it ready once the cluster has a CNI plugin.
 async fn register(runtime: &Arc<Runtime>, id: &str) {
-    let (state, timing) = (&runtime.state, runtime.timing);
+    let state = &runtime.state;
+    let timing = runtime.timing;
     let cluster_key = state.read().nodes.get(id).and_then(Node::cluster_key).unwrap_or_default();
     loop {
         state.wait_for(|state| state.reachable_kubernetes(&cluster_key)).await;

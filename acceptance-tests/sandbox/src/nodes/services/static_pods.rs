@@ -18,7 +18,8 @@ const MIN_LIFETIME: Duration = Duration::from_millis(700);
 
 /// Runs the static pods of a control-plane node.
 pub(super) async fn run(runtime: &Arc<Runtime>, id: &str, boot: u64) {
-    let (state, timing) = (&runtime.state, runtime.timing);
+    let state = &runtime.state;
+    let timing = runtime.timing;
     let change = |change: &dyn Fn(&mut Node)| {
         state.update(|state| {
             if let Some(node) = state.in_boot(id, boot) {

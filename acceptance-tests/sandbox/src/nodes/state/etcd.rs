@@ -166,7 +166,8 @@ impl EtcdCluster {
         if !running.contains(&next.id) {
             return Err(MemberError::NoLeader);
         }
-        let (next, name) = (next.id, next.name.clone());
+        let name = next.name.clone();
+        let next = next.id;
         self.leader = next;
         self.term += 1;
         self.index += 1;

@@ -128,7 +128,8 @@ impl InstanceHost for Recorder {
     fn restarted(&self, _instance_id: &str, _public_ip: Option<Ipv4Addr>) {}
 
     fn terminated(&self, instance_id: &str) -> BoxFuture<'static, ()> {
-        let (terminated, id) = (Arc::clone(&self.terminated), instance_id.to_owned());
+        let terminated = Arc::clone(&self.terminated);
+        let id = instance_id.to_owned();
         Box::pin(async move {
             tokio::time::sleep(Duration::from_millis(700)).await;
             terminated.lock().expect("lock").push(id);
@@ -160,7 +161,8 @@ async fn the_instance_host_gets_user_data_and_the_ledger_does_not() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Python"]
 async fn several_sandboxes_run_at_once() {
-    let (one, two) = (start(SandboxConfig::default()).await, start(SandboxConfig::default()).await);
+    let one = start(SandboxConfig::default()).await;
+    let two = start(SandboxConfig::default()).await;
     assert_ne!(one.vpc_cidr(), two.vpc_cidr());
     assert_ne!(one.aws().endpoint(), two.aws().endpoint());
     let number = one.vpc_cidr().network().octets()[1] - 10;

@@ -30,7 +30,8 @@ async fn eventually(what: &str, holds: impl AsyncFn() -> bool) {
 
 #[tokio::test]
 async fn instances_follow_the_rules() {
-    let (project, insert) = (Project::with_network().await, "POST zones/us-east4-a/instances");
+    let project = Project::with_network().await;
+    let insert = "POST zones/us-east4-a/instances";
     for (field, value, words) in [
         ("name", json!("a".repeat(64)), "RFC 1035"),
         ("labels", json!({ "talos": "v1.14" }), "format constraints"),
@@ -64,7 +65,8 @@ async fn instances_follow_the_rules() {
 
 #[tokio::test]
 async fn new_objects_are_neither_ready_nor_listed_and_calls_are_limited() {
-    let (project, hour) = (Project::start().await, Duration::from_hours(1));
+    let project = Project::start().await;
+    let hour = Duration::from_hours(1);
     project.0.configure(|it| (it.change_time, it.listing_delay, it.rate_limit) = (hour, hour, (1, hour)));
     let insert = "POST /compute/v1/projects/inferadb-sandbox/global/networks";
     assert!(project.http(insert, r#"{"name":"n","autoCreateSubnetworks":false}"#).await.contains("RUNNING"));
@@ -77,7 +79,8 @@ async fn new_objects_are_neither_ready_nor_listed_and_calls_are_limited() {
 #[tokio::test]
 #[ignore = "needs Google's discovery documents"]
 async fn reports_fields_that_google_does_not_have() {
-    let (project, network) = (Project::with_network().await, json!({ "name": "m", "labels": { "a": "b" } }));
+    let project = Project::with_network().await;
+    let network = json!({ "name": "m", "labels": { "a": "b" } });
     project.http("POST /compute/v1/projects/inferadb-sandbox/global/networks", network.to_string()).await;
     assert_eq!(project.0.violations(), ["compute `networks.insert` of `m`: request: `labels` is unknown"]);
 }
@@ -141,8 +144,9 @@ async fn proxies_need_a_firewall_rule_for_google_and_only_cloud_armor_sees_clien
 
 #[tokio::test]
 async fn groups_recreate_deleted_instances_and_shrink_by_abandoned_ones() {
-    let (project, mut properties, manager) =
-        (Project::with_network().await, instance(), "zones/us-east4-a/instanceGroupManagers/m");
+    let project = Project::with_network().await;
+    let mut properties = instance();
+    let manager = "zones/us-east4-a/instanceGroupManagers/m";
     project.refuses("POST global/instanceTemplates", &json!({ "name": "t", "properties": properties }), "must be names");
     (properties["machineType"], properties["disks"][0]["autoDelete"]) = ("e2-medium".into(), true.into());
     project.accepts("POST global/instanceTemplates", &json!({ "name": "t", "properties": properties }));

@@ -39,7 +39,8 @@ impl Project {
     /// Sends a request through the server, where operations take time. Returns the whole response.
     async fn http(&self, call: &str, body: impl AsRef<[u8]>) -> String {
         let mut stream = TcpStream::connect(self.0.endpoint().trim_start_matches("http://")).await.unwrap();
-        let (body, mut response) = (body.as_ref(), String::new());
+        let body = body.as_ref();
+        let mut response = String::new();
         let head = format!("{call} HTTP/1.0\r\nauthorization: Bearer ya29.sandbox\r\ncontent-length: {}\r\n\r\n", body.len());
         stream.write_all(&[head.as_bytes(), body].concat()).await.unwrap();
         stream.read_to_string(&mut response).await.unwrap();

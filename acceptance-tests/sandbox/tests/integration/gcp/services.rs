@@ -8,7 +8,8 @@ const PROJECT: &str = "/v1/projects/inferadb-sandbox";
 
 #[tokio::test]
 async fn secrets_have_unique_names_and_etags() {
-    let (project, create) = (Project::start().await, format!("POST {PROJECT}/secrets?secretId=a"));
+    let project = Project::start().await;
+    let create = format!("POST {PROJECT}/secrets?secretId=a");
     let secret = project.accepts(&create, &json!({ "replication": { "automatic": {} } }));
     assert_eq!(secret["name"], "projects/123456789012/secrets/a");
     project.refuses(&create, &secret, "409");
@@ -21,7 +22,8 @@ async fn secrets_have_unique_names_and_etags() {
 
 #[tokio::test]
 async fn iam_keeps_deleted_ids_and_bindings() {
-    let (project, pools) = (Project::start().await, format!("{PROJECT}/locations/global/workloadIdentityPools"));
+    let project = Project::start().await;
+    let pools = format!("{PROJECT}/locations/global/workloadIdentityPools");
     for (create, body, path, words) in [
         (format!("POST {pools}?workloadIdentityPoolId=pool"), json!({}), format!("{pools}/pool"), "409"),
         (format!("POST {PROJECT}/roles"), json!({ "roleId": "role" }), format!("{PROJECT}/roles/role"), "marked for deletion"),
@@ -31,7 +33,8 @@ async fn iam_keeps_deleted_ids_and_bindings() {
         project.refuses(&create, &body, words);
     }
 
-    let (set, email) = (format!("POST {PROJECT}:setIamPolicy"), "worker@inferadb-sandbox.iam.gserviceaccount.com");
+    let set = format!("POST {PROJECT}:setIamPolicy");
+    let email = "worker@inferadb-sandbox.iam.gserviceaccount.com";
     let old = json!({ "policy": project.accepts(&format!("POST {PROJECT}:getIamPolicy"), &json!({})) });
     project.refuses(&set, &old, "withcond");
     let new = json!({ "policy": { "bindings": [{ "role": "roles/viewer", "members": [format!("serviceAccount:{email}")] }] } });
@@ -60,7 +63,8 @@ async fn old_generations_keep_a_bucket() {
 
 #[tokio::test]
 async fn a_name_has_one_record_set_with_addresses() {
-    let (project, change) = (Project::start().await, format!("POST /dns{PROJECT}/managedZones/inferadb-com-public/changes"));
+    let project = Project::start().await;
+    let change = format!("POST /dns{PROJECT}/managedZones/inferadb-com-public/changes");
     let record = |list: &str, value: &str| json!({ list: [{ "name": "api.inferadb.com.", "type": "A", "rrdatas": [value] }] });
     project.refuses(&change, &record("additions", "elb.example.com."), "rrdata");
     project.accepts(&change, &record("additions", "192.0.2.1"));

@@ -99,7 +99,8 @@ async fn a_failed_installer_reboots_into_the_old_version() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_lifecycle_service_installs_for_the_next_boot() {
     let cluster = running_node(172, "v1.13.9").await;
-    let (image, limit) = (installer("v1.14.1"), Duration::from_secs(5));
+    let image = installer("v1.14.1");
+    let limit = Duration::from_secs(5);
     assert_eq!(cluster.install(&image, limit).await.code, "Internal", "the image must be pulled first");
     assert_eq!(cluster.pull("factory.talos.dev/aws-installer/0123:v1.14.1").await.code, "NotFound");
     assert_eq!(cluster.pull(&image).await.code, "OK");

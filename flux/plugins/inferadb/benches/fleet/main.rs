@@ -29,7 +29,9 @@ fn compare_with_kubectl(repository: &Repository, results: &mut Results) {
     let roots = repository.roots();
     println!("\nThis repository: {} clusters, {} folders that Flux builds", repository.clusters().len(), roots.len());
     let files = repository.files_to_change();
-    let (mut kubectl, mut uncached, mut changed) = (Vec::new(), Vec::new(), Vec::new());
+    let mut kubectl = Vec::new();
+    let mut uncached = Vec::new();
+    let mut changed = Vec::new();
     for round in 0..ROUNDS {
         kubectl.push(roots.iter().map(|root| repository.kubectl(root)).sum());
         uncached.push(repository.build_without_cache());
@@ -44,7 +46,10 @@ fn compare_with_kubectl(repository: &Repository, results: &mut Results) {
 fn compare_with_flate(title: &str, repository: &Repository, results: &mut Results) {
     println!("\n{title}");
     let files = repository.files_to_change();
-    let (mut theirs, mut ours, mut theirs_changed, mut ours_changed) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut theirs = Vec::new();
+    let mut ours = Vec::new();
+    let mut theirs_changed = Vec::new();
+    let mut ours_changed = Vec::new();
     for round in 0..ROUNDS / 2 {
         let cache = tempfile::tempdir().unwrap();
         theirs.push(repository.flate(cache.path()));
@@ -53,7 +58,8 @@ fn compare_with_flate(title: &str, repository: &Repository, results: &mut Result
         theirs_changed.push(repository.with_change(file, || repository.flate(cache.path())));
         ours_changed.push(repository.with_change(file, || repository.build()));
     }
-    let (theirs, theirs_changed) = (median(&mut theirs), median(&mut theirs_changed));
+    let theirs = median(&mut theirs);
+    let theirs_changed = median(&mut theirs_changed);
     results.time("flate without a cache", theirs);
     results.compare("flux inferadb build without a cache", median(&mut ours), "flate", theirs, 0.5);
     results.time("flate after a change to one file", theirs_changed);

@@ -147,7 +147,8 @@ fn blobs<'h>(repository: &Path, hashes: impl Iterator<Item = &'h str>) -> Result
     });
     let input = input.map_err(|source| Error::Write { path: std::env::temp_dir(), source })?;
     let output = git(repository, &["cat-file", "--batch"], input.into())?;
-    let (mut rest, mut contents) = (output.as_slice(), Vec::new());
+    let mut rest = output.as_slice();
+    let mut contents = Vec::new();
     // HASH SP TYPE SP SIZE LF CONTENT LF
     while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
         let header = String::from_utf8_lossy(&rest[..end]).into_owned();

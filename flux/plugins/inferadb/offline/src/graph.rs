@@ -70,7 +70,8 @@ impl Graph {
     pub(crate) fn cycles(&self) -> Vec<Vec<&str>> {
         let edges: BTreeMap<&str, Vec<&str>> =
             self.nodes.iter().map(|node| (node.id.as_str(), node.depends_on.iter().map(String::as_str).collect())).collect();
-        let (mut cycles, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut cycles = Vec::new();
+        let mut seen = BTreeSet::new();
         for start in edges.keys() {
             if let Some(cycle) = shortest_cycle(start, &edges)
                 && cycle.iter().min() == Some(start)

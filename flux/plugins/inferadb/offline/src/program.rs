@@ -187,7 +187,8 @@ fn wait(
     limits: Limits,
 ) -> std::result::Result<Finished, String> {
     let timed_out = || format!("it did not finish within {} seconds", limits.time.as_secs());
-    let (mut output, mut error) = (Vec::new(), Vec::new());
+    let mut output = Vec::new();
+    let mut error = Vec::new();
     loop {
         match receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
             Ok((_, text)) if text.len() as u64 > limits.bytes => {

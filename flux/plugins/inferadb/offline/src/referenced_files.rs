@@ -46,7 +46,8 @@ pub(crate) fn of_kustomization(tree: &Tree, spec: &Value) -> Files {
 pub(crate) fn of_chart(tree: &Tree, path: &str) -> Files {
     let path = join_secure(path);
     let mut pending = vec![known_part(&path).unwrap_or(&path).to_owned()];
-    let (mut files, mut seen) = (Files::new(), BTreeSet::new());
+    let mut files = Files::new();
+    let mut seen = BTreeSet::new();
     while let Some(path) = pending.pop() {
         if tree.has_file(&path) {
             files.insert(path, Role::Instruction);

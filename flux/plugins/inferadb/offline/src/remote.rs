@@ -51,7 +51,8 @@ pub struct PublicImage {
 pub fn public_image(name: &str, tag: &str) -> Result<Option<PublicImage>, RemoteError> {
     let scheme = if name.starts_with("127.0.0.1:") { "http" } else { "https" };
     let repository = api_url(&format!("{scheme}://{name}")).unwrap_or_default();
-    let (client, url) = (Client::for_server(&repository), format!("{repository}/manifests/{tag}"));
+    let client = Client::for_server(&repository);
+    let url = format!("{repository}/manifests/{tag}");
     let response = match client.send_anonymously(&url, IMAGE_TYPES) {
         // Registries refuse a token for a private repository.
         Err(Error::Download { why, .. }) if why.starts_with("HTTP 40") => return Ok(None),
@@ -84,8 +85,8 @@ pub struct GitAccess {
 /// Returns `None` if the credentials cannot read the repository: <https://git-scm.com/docs/http-protocol#_smart_clients>
 pub fn git_access(url: &str, reference: &str, username: &str, password: &str) -> Result<Option<GitAccess>, RemoteError> {
     let url = url.trim_end_matches('/');
-    let (client, authorization) =
-        (Client::for_server(url), format!("Basic {}", STANDARD.encode(format!("{username}:{password}"))));
+    let client = Client::for_server(url);
+    let authorization = format!("Basic {}", STANDARD.encode(format!("{username}:{password}")));
     let advertisement = |service: &str| {
         let response = client.send(&format!("{url}/info/refs?service={service}"), "*/*", Some(&authorization))?;
         let text = String::from_utf8_lossy(&response.body).into_owned();
@@ -147,7 +148,8 @@ mod tests {
 
     #[test]
     fn only_the_server_that_the_user_names_may_be_local() {
-        let (commit, path) = ("a".repeat(40), "/a.git/info/refs?service=git-upload-pack");
+        let commit = "a".repeat(40);
+        let path = "/a.git/info/refs?service=git-upload-pack";
         let server = serve(vec![(path, ok(&format!("001e# service=git-upload-pack\n0000003d{commit} refs/heads/main\n")))]);
         let access = |server: &str| git_access(&format!("http://{server}/a.git/"), "refs/heads/main", "git", "token");
         assert_eq!(access(&server).unwrap().unwrap().commit, Some(commit));

@@ -98,7 +98,8 @@ impl Scopes {
 
     /// Returns the scope of an object's kind. Without a definition, the name of a custom kind decides.
     pub(crate) fn of(&self, object: &Object) -> Scope {
-        let (group, kind) = (object.group(), object.kind());
+        let group = object.group();
+        let kind = object.kind();
         if let Some(scope) = self.0.get(&(group.to_owned(), kind.to_owned())) {
             return *scope;
         }

@@ -111,7 +111,8 @@ impl Pattern {
     }
 
     fn matches_start(&self, parts: &[String], mut path: &[&str]) -> bool {
-        let (mut matched, mut skips) = (false, false);
+        let mut matched = false;
+        let mut skips = false;
         for (position, part) in parts.iter().enumerate() {
             if part.is_empty() {
                 skips = false;
@@ -180,7 +181,8 @@ fn class(pattern: &[char], c: char) -> Option<(bool, &[char])> {
         ['^', rest @ ..] => (true, rest),
         rest => (false, rest),
     };
-    let (mut contains, mut members) = (false, 0);
+    let mut contains = false;
+    let mut members = 0;
     loop {
         if let [']', after @ ..] = rest
             && members > 0

@@ -77,7 +77,8 @@ fn unbuilt_paths(cluster: &Cluster) -> Vec<String> {
     let mut paths = Vec::new();
     for applier in cluster.kustomizations.iter().filter(|applier| !applier.is_resource_set()) {
         if applier.outcome.is_err() && !is_foreign(applier) {
-            let (folder, path) = (cluster.sources.root_folder(), path_of(&applier.object));
+            let folder = cluster.sources.root_folder();
+            let path = path_of(&applier.object);
             // An error with the path `./` would hide everything.
             paths.extend(join(folder, &path).filter(|path| !path.is_empty() || applier.parent.is_none()));
         }

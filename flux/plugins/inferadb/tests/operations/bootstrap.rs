@@ -53,7 +53,8 @@ fn answer_with(workspace: &Workspace, status: u16) {
 
 #[test]
 fn generates_no_master_key_while_a_cluster_may_have_one() {
-    let (workspace, bootstrap) = (trial(), "bootstrap trial --only secrets --yes");
+    let workspace = trial();
+    let bootstrap = "bootstrap trial --only secrets --yes";
     answer_with(&workspace, 200);
     run(&workspace, bootstrap)
         .exits(2)

@@ -5,7 +5,8 @@ use stand_in::{Fault, Services};
 use crate::workspace::{PUBLIC_NAME, Run, Workspace};
 
 fn start(name: &str, region: &str) -> (Workspace, Services) {
-    let (workspace, services) = (Workspace::new(), Services::start(name, region));
+    let workspace = Workspace::new();
+    let services = Services::start(name, region);
     workspace.add_cluster("prod-nyc1", &[]);
     workspace.add_cluster("prod-sfo1", &[("DATABASE_ROLE", "standby")]);
     workspace.write("ca.crt", services.ca_certificate());

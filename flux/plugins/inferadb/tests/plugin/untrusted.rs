@@ -65,7 +65,8 @@ fn release_names_cannot_be_options_of_helm() {
     let outside = tempfile::tempdir().unwrap();
     let token = outside.path().join("token");
     std::fs::write(&token, "s3cret-of-this-machine").unwrap();
-    let (out, token) = (outside.path().join("out").display().to_string(), token.display().to_string());
+    let out = outside.path().join("out").display().to_string();
+    let token = token.display().to_string();
     let template = format!("{MAP}data: {{k: {{{{ .Values.k | quote }}}}}}\n");
     for (more, error) in [
         (format!("  releaseName: --output-dir={out}\n"), "invalid release name `"),

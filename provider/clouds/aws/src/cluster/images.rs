@@ -21,7 +21,8 @@ async fn official_image(aws: &Aws, version: &str, architecture: &str) -> Result<
     let image = official(aws, version, architecture).await?;
     cache_root_device(aws, &image).await;
     let needs_uefi = needs_uefi(&image);
-    let (id, name) = (image.image_id.unwrap_or_default(), image.name.unwrap_or_default());
+    let id = image.image_id.unwrap_or_default();
+    let name = image.name.unwrap_or_default();
     Ok(Image { id, name, architecture: architecture.to_owned(), needs_uefi })
 }
 

@@ -25,8 +25,10 @@ fn health_check_owner(record: &ExternalRecord) -> String {
 }
 
 pub(crate) async fn apply(aws: &Aws, record: &ExternalRecord, spec: &DnsSpec, address: &str, tags: &Tags) -> Result<()> {
-    let (zone, fqdn) = (hosted_zone(aws, &record.zone).await?, fqdn(&record.name, &record.zone));
-    let (identifier, owner) = (set_identifier(record), health_check_owner(record));
+    let zone = hosted_zone(aws, &record.zone).await?;
+    let fqdn = fqdn(&record.name, &record.zone);
+    let identifier = set_identifier(record);
+    let owner = health_check_owner(record);
     let existing = records(aws, &zone, &fqdn).await?;
     check_conflicts(&existing, &identifier, &fqdn, spec)?;
     let check = match &spec.health_check {
@@ -50,7 +52,8 @@ async fn find(aws: &Aws, record: &ExternalRecord) -> Result<Option<(String, Reso
         Err(Error::NotFound { .. }) => return Ok(None),
         zone => zone?,
     };
-    let (existing, identifier) = (records(aws, &zone, &fqdn(&record.name, &record.zone)).await?, set_identifier(record));
+    let existing = records(aws, &zone, &fqdn(&record.name, &record.zone)).await?;
+    let identifier = set_identifier(record);
     Ok(existing.into_iter().find(|set| set.set_identifier() == Some(&identifier)).map(|set| (zone, set)))
 }
 

@@ -49,7 +49,8 @@ pub(crate) fn id_of(id: &str) -> &str {
 
 /// Returns the public hosted zone with this name.
 pub(crate) async fn dns_zone(aws: &Aws, zone: &str) -> Result<DnsZone> {
-    let (client, id) = (&aws.clients().route53, hosted_zone(aws, zone).await?);
+    let client = &aws.clients().route53;
+    let id = hosted_zone(aws, zone).await?;
     let answer = aws
         .call(Api::Route53, "route53:GetHostedZone", format!("zone `{zone}`"))
         .send(|| client.get_hosted_zone().id(&id).send())

@@ -62,7 +62,8 @@ async fn ensure_subnets(
     let is_private = anchors::topology(anchor) == Topology::Private;
     let blocks = |subnets: Vec<clouds::Subnet>| subnets.into_iter().map(|s| (s.zone, s.cidr)).collect::<Vec<(String, Ipv4Net)>>();
     let Subnets { nodes, public } = parts::subnets(parts);
-    let (existing, existing_public) = (blocks(nodes), blocks(public));
+    let existing = blocks(nodes);
+    let existing_public = blocks(public);
     let zones = desired_zones(aws, spec, &existing).await?;
     let assigned = subnet_blocks::assign(network, &existing, &zones).and_then(|missing| {
         let nodes: Vec<Ipv4Net> = existing.iter().map(|(_, block)| *block).chain(missing.values().copied()).collect();

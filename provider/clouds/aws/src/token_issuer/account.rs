@@ -25,7 +25,8 @@ pub(crate) async fn allows_public_buckets(aws: &Aws) -> Result<bool> {
     let response = aws
         .call(Api::S3, "s3:GetAccountPublicAccessBlock", format!("account `{account}`"))
         .send(|| {
-            let (url, account) = (url.clone(), account.clone());
+            let url = url.clone();
+            let account = account.clone();
             let to_account = move |request: &mut HttpRequest| {
                 if request.set_uri(url.as_str()).is_ok() {
                     request.headers_mut().remove(EXPECTED_OWNER);

@@ -31,7 +31,8 @@ where
     F: Future<Output = Result<T>> + Send,
 {
     for number in 1..=MAX_ATTEMPTS {
-        let (cloud, ownership_id) = (account.connect().await, OwnershipId::random());
+        let cloud = account.connect().await;
+        let ownership_id = OwnershipId::random();
         if let Ok(done) = tokio::time::timeout(STEP * number, attempt(cloud, ownership_id.clone())).await {
             eprintln!("{what}: completed at attempt {number}");
             return (done.expect("completed attempt"), ownership_id);
@@ -78,7 +79,8 @@ async fn resumes_interrupted_regions_and_clusters() {
         tags: BTreeMap::new(),
     };
     let (cluster, ownership_id) = until_completed(&account, "cluster", |cloud, ownership_id| {
-        let (spec, region) = (spec.clone(), region.clone());
+        let spec = spec.clone();
+        let region = region.clone();
         async move {
             let cluster = cloud.apply_cluster(&spec, &ApplyContext::new(&ownership_id, None)).await?;
             cloud.allow_ingress(&cluster, &region, true).await?;
@@ -114,15 +116,19 @@ async fn resumes_interrupted_regions_and_clusters() {
     let indexes: Vec<u32> = machines.iter().map(|machine| machine.index).collect();
     assert_eq!(indexes, [0, 1, 2], "one of each");
 
-    let (id, ownership_id) = (cluster.anchor_id, ownership_id);
+    let id = cluster.anchor_id;
+    let ownership_id = ownership_id;
     until_completed(&account, "deletion of the cluster", |cloud, _| {
-        let (id, ownership_id) = (id.clone(), ownership_id.clone());
+        let id = id.clone();
+        let ownership_id = ownership_id.clone();
         async move { cloud.delete_cluster(&id, &ownership_id, clouds::VolumePolicy::Retain).await }
     })
     .await;
-    let (id, ownership_id) = (region.network_id, region_owner);
+    let id = region.network_id;
+    let ownership_id = region_owner;
     until_completed(&account, "deletion of the region", |cloud, _| {
-        let (id, ownership_id) = (id.clone(), ownership_id.clone());
+        let id = id.clone();
+        let ownership_id = ownership_id.clone();
         async move { cloud.delete_region(&id, &ownership_id).await }
     })
     .await;
@@ -156,7 +162,8 @@ async fn resumes_interrupted_backup_stores() {
     assert!(state.versioning && state.encrypted && state.public_access_blocked && state.tls_only, "{state:?}");
     assert!(state.replica.is_some());
     until_completed(&account, "deletion of the backup store", |cloud, _| {
-        let (name, ownership_id) = (spec.name.clone(), ownership_id.clone());
+        let name = spec.name.clone();
+        let ownership_id = ownership_id.clone();
         async move { cloud.delete_backup(&name, &ownership_id, true).await }
     })
     .await;

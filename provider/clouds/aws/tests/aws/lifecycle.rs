@@ -163,7 +163,8 @@ async fn cluster_lifecycle() {
         (0..3).map(|index| machine_spec(&region.subnets[index as usize], &image.id, index, None)).collect();
     let cluster_ref = ClusterRef { scope, name: "prod".to_owned(), anchor_id: cluster.anchor_id.clone() };
     let create = |spec: MachineSpec| {
-        let (cloud, cluster_ref) = (Arc::clone(&cloud), cluster_ref.clone());
+        let cloud = Arc::clone(&cloud);
+        let cluster_ref = cluster_ref.clone();
         async move { cloud.create_machine(&cluster_ref, &spec).await }
     };
     let machines = futures_util::future::try_join_all(specs.iter().cloned().map(create)).await.expect("machines");
@@ -238,7 +239,8 @@ async fn many_nodes_can_reach_a_restricted_api() {
 #[ignore = "needs Python"]
 async fn concurrent_changes_of_a_buckets_tags_are_kept() {
     let account = Account::start().await;
-    let (one, other) = (account.connect().await, account.connect().await);
+    let one = account.connect().await;
+    let other = account.connect().await;
     let spec = BackupSpec {
         scope: scope("lon1"),
         name: "inferadb-test-tags".to_owned(),

@@ -111,7 +111,9 @@ impl Api {
         key: &str,
     ) -> Called<Vec<T>> {
         let mut poll = Poll::new(Duration::from_mins(2), LONGEST_PAUSE);
-        let (mut items, mut page, mut first_total) = (Vec::new(), 1, None);
+        let mut items = Vec::new();
+        let mut page = 1;
+        let mut first_total = None;
         loop {
             let url = format!("{path}?per_page={PAGE_SIZE}&page={page}{query}");
             let response = self.send(operation, Method::GET, &url, Bytes::new(), Repeat::Safe).await?;
@@ -161,7 +163,8 @@ impl Api {
 
     /// Lists objects until `check` returns a value. Returns `None` after the timeout.
     pub(crate) async fn watch<T: Resource, R>(&self, timeout: Duration, check: impl Fn(&[T]) -> Option<R>) -> Result<Option<R>> {
-        let (started, mut poll) = (Instant::now(), Poll::new(timeout, LONGEST_PAUSE));
+        let started = Instant::now();
+        let mut poll = Poll::new(timeout, LONGEST_PAUSE);
         T::cache(&self.0.caches).invalidate();
         loop {
             let result = check(&self.list::<T>((started.elapsed() / 4).min(LONGEST_PAUSE)).await?);

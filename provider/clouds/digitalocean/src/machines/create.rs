@@ -49,7 +49,8 @@ pub(super) async fn create(cloud: &DigitalOcean, cluster: &ClusterRef, spec: &Ma
 
 /// The API accepts a creation before it tries it. If it fails, the Droplet disappears.
 async fn wait_until_active(cloud: &DigitalOcean, spec: &MachineSpec, droplet: &Droplet) -> Result<Machine> {
-    let (started, was_listed) = (Instant::now(), AtomicBool::new(false));
+    let started = Instant::now();
+    let was_listed = AtomicBool::new(false);
     let outcome = |all: &[Droplet]| {
         let Some(current) = all.iter().find(|other| other.id == droplet.id && other.status != "archive") else {
             let is_lost = was_listed.load(Ordering::Relaxed) || started.elapsed() > LISTING_TIMEOUT;

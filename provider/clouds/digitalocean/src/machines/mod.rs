@@ -91,7 +91,8 @@ impl MachineApi for DigitalOcean {
 
 /// Deletes the Droplets of a cluster, also those that have no tags yet, and the copies of their user data.
 pub(crate) async fn delete_all(cloud: &DigitalOcean, cluster: &Anchor) -> Result<()> {
-    let (bucket, id) = (cloud.records.bucket(&cluster.vpc.id), &cluster.record.id);
+    let bucket = cloud.records.bucket(&cluster.vpc.id);
+    let id = &cluster.record.id;
     let keys: Vec<String> = bucket.list(&user_data::folder(id)).await?.into_iter().map(|copy| copy.key).collect();
     let is_own = |droplet: &Droplet| {
         droplets::cluster_id(droplet).as_ref() == Some(id)

@@ -91,7 +91,8 @@ fn network_state(vpc: &Vpc) -> RegionState {
 }
 
 async fn describe(cloud: &DigitalOcean, vpc: &Vpc) -> Result<RegionState> {
-    let (mut state, balancer) = (network_state(vpc), Balancer::ingress(vpc));
+    let mut state = network_state(vpc);
+    let balancer = Balancer::ingress(vpc);
     if let Some(ingress) = balancer.find(&cloud.api, CACHED).await? {
         let balancer = balancer.with_proxy_protocol(ingress.enable_proxy_protocol);
         if !balancer.is_intact(&ingress) || ingress.firewall != AccessLists::allowing(&ingress.firewall.cidrs(), &[]) {

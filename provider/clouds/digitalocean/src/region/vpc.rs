@@ -17,7 +17,8 @@ use crate::{anchors, naming};
 const RELEASE_TIMEOUT: Duration = Duration::from_mins(3);
 
 pub(super) async fn ensure(cloud: &DigitalOcean, scope: &Scope, cidr: Ipv4Net, owner: &OwnershipId) -> Result<Vpc> {
-    let (name, description) = (naming::vpc(scope, cloud.region()), anchors::description(&owner.0, tags::UNFINISHED));
+    let name = naming::vpc(scope, cloud.region());
+    let description = anchors::description(&owner.0, tags::UNFINISHED);
     let body = json!({ "name": name, "region": cloud.region(), "ip_range": cidr, "description": description });
     find_or_create(&cloud.api, &name, &body).await
 }

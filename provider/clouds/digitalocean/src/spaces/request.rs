@@ -134,7 +134,8 @@ impl Request<'_> {
     }
 
     fn refusal(&self, response: &Response<Bytes>) -> Failure {
-        let (error, status) = (Xml::new(response.body()), response.status());
+        let error = Xml::new(response.body());
+        let status = response.status();
         let text = |name| Some(error.text(name)).filter(|text| !text.is_empty()).unwrap_or_else(|| status.to_string());
         Failure { status: Some(status.as_u16()), code: text("Code"), ..self.failure(text("Message")) }
     }

@@ -36,7 +36,8 @@ impl AccessKey {
         let signature = scope.split('/').chain([text.as_str()]).fold(secret, |key, part| {
             Zeroizing::new(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec())
         });
-        let (id, signature) = (&self.id, hex(&signature));
+        let id = &self.id;
+        let signature = hex(&signature);
         headers.insert(
             "authorization",
             format!("AWS4-HMAC-SHA256 Credential={id}/{scope}, SignedHeaders={names}, Signature={signature}"),

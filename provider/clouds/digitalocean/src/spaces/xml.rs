@@ -15,7 +15,8 @@ impl Xml {
 
     /// Returns the content of the elements with this name, at any depth.
     pub(crate) fn all(&self, name: &str) -> Vec<Self> {
-        let (mut reader, mut elements) = (Reader::from_str(&self.0), Vec::new());
+        let mut reader = Reader::from_str(&self.0);
+        let mut elements = Vec::new();
         loop {
             match reader.read_event() {
                 Ok(Event::Start(start)) if start.name().as_ref() == name => {

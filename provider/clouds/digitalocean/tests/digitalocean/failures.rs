@@ -47,7 +47,8 @@ async fn a_deletion_between_two_pages_hides_no_other_object() {
     }
     let first_page = list(&sandbox, "vpcs");
     let id = first_page.as_array().unwrap().iter().find(|vpc| vpc["default"] == false).unwrap()["id"].as_str().unwrap();
-    let (path, other) = (format!("/v2/vpcs/{id}"), sandbox.clone());
+    let path = format!("/v2/vpcs/{id}");
+    let other = sandbox.clone();
     sandbox.ledger().on_answer(Matcher::any(), false, |_| async move { drop(other.call("DELETE", &path, &Json::Null).unwrap()) });
     let networks = Run::new(&sandbox).cloud.networks().await.unwrap();
     assert_eq!(networks.iter().filter(|(other, _)| other != id).count(), 3);

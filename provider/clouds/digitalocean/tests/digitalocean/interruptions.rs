@@ -23,7 +23,8 @@ fn changes(calls: &[Call]) -> Vec<Matcher> {
 async fn all_changes() -> (Vec<Matcher>, Vec<Matcher>) {
     let sandbox = start().await;
     Run::new(&sandbox).apply().await.unwrap();
-    let (creation, before) = (changes(&sandbox.ledger().calls()), sandbox.ledger().newest());
+    let creation = changes(&sandbox.ledger().calls());
+    let before = sandbox.ledger().newest();
     destroy(&sandbox).await;
     let deletion = changes(&sandbox.ledger().calls_after(before));
     assert!(creation.len() > 20 && deletion.len() > 20, "{} and {}", creation.len(), deletion.len());
@@ -67,7 +68,8 @@ async fn a_droplet_that_is_listed_late_stays_only_with_the_same_config() {
         kill_at(&sandbox, &create, Run::new(&sandbox).machine(&region, &cluster, 1)).await;
         sandbox.configure(|config| config.listing_delay = Duration::ZERO);
 
-        let (run, before) = (Run { user_data, ..Run::new(&sandbox) }, sandbox.ledger().count(&create));
+        let run = Run { user_data, ..Run::new(&sandbox) };
+        let before = sandbox.ledger().count(&create);
         let machine = run.machine(&region, &cluster, 1).await.unwrap();
         assert_eq!(sandbox.ledger().count(&create) - before, creations);
         assert_eq!(*run.cloud.user_data(&machine.id).await.unwrap().unwrap(), user_data.as_bytes());
@@ -94,7 +96,8 @@ async fn lost_responses_create_nothing_twice() {
 #[tokio::test]
 async fn a_tag_that_was_replaced_halfway_has_the_new_value() {
     let sandbox = start().await;
-    let (run, key) = (Run::new(&sandbox), "inferadb.com/installs");
+    let run = Run::new(&sandbox);
+    let key = "inferadb.com/installs";
     let (_, cluster, machine) = run.apply().await.unwrap();
     run.cloud.tag_machine(&machine.id, key, "v1.14").await.unwrap();
     kill_at(&sandbox, &Matcher::action("POST /v2/tags/{tag_id}/resources"), run.cloud.tag_machine(&machine.id, key, "")).await;

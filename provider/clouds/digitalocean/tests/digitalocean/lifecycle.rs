@@ -109,7 +109,8 @@ async fn the_dns_record_follows_the_load_balancer_and_spares_others() {
 #[tokio::test]
 async fn only_the_owner_deletes() {
     let sandbox = start().await;
-    let (run, stranger) = (Run::new(&sandbox), OwnershipId::random());
+    let run = Run::new(&sandbox);
+    let stranger = OwnershipId::random();
     let (region, cluster, _) = run.apply().await.unwrap();
     for result in [
         run.cloud.delete_cluster(&cluster.anchor_id, &stranger, VolumePolicy::Retain).await,

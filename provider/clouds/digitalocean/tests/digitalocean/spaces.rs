@@ -28,7 +28,8 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
 
     let bucket = clouds_digitalocean::connect("sfo3", settings(&sandbox)).unwrap().bucket(BUCKET, None).await.unwrap();
     assert_eq!(bucket.region(), "nyc3");
-    let (keys, content) = (["a/b & <ü>+%", "a/c"].map(str::to_owned), b"0123456".repeat(1_400_000));
+    let keys = ["a/b & <ü>+%", "a/c"].map(str::to_owned);
+    let content = b"0123456".repeat(1_400_000);
     let mut upload = bucket.upload(&keys[0], None).await.unwrap();
     for part in content.chunks(1 << 20) {
         upload.write(part).await.unwrap();
@@ -36,7 +37,8 @@ async fn stores_large_objects_and_deletes_their_versions_only_with_force() {
     upload.complete().await.unwrap();
     bucket.put(&keys[1], b"", None).await.unwrap();
     assert_eq!(bucket.list("a/").await.unwrap().into_iter().map(|object| object.key).collect::<Vec<_>>(), keys);
-    let (mut download, mut read) = (bucket.download(&keys[0]).await.unwrap(), Vec::new());
+    let mut download = bucket.download(&keys[0]).await.unwrap();
+    let mut read = Vec::new();
     while let Some(part) = download.next().await.unwrap() {
         read.extend_from_slice(&part);
     }

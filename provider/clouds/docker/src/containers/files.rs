@@ -25,7 +25,8 @@ async fn exists(docker: &Docker, object: &str, id: &str, path: &str) -> Result<b
     let info = docker
         .engine()
         .call("docker:ContainerArchiveInfo", object, |client| {
-            let (id, options) = (id.to_owned(), ContainerArchiveInfoOptions { path: path.to_owned() });
+            let id = id.to_owned();
+            let options = ContainerArchiveInfoOptions { path: path.to_owned() };
             async move { client.get_container_archive_info(&id, Some(options)).await }
         })
         .await;
@@ -42,7 +43,8 @@ pub(crate) async fn upload(docker: &Docker, object: &str, id: &str, folder: &str
         .engine()
         .call("docker:PutContainerArchive", object, |client| {
             let options = UploadToContainerOptions { path: folder.to_owned(), ..UploadToContainerOptions::default() };
-            let (id, archive) = (id.to_owned(), archive.to_vec());
+            let id = id.to_owned();
+            let archive = archive.to_vec();
             async move { client.upload_to_container(&id, Some(options), bollard::body_full(archive.into())).await }
         })
         .await?;
@@ -54,7 +56,8 @@ pub(crate) async fn download(docker: &Docker, object: &str, id: &str, path: &str
     let archive = docker
         .engine()
         .call("docker:ContainerArchive", object, |client| {
-            let (id, options) = (id.to_owned(), DownloadFromContainerOptions { path: path.to_owned() });
+            let id = id.to_owned();
+            let options = DownloadFromContainerOptions { path: path.to_owned() };
             async move {
                 let mut chunks = Box::pin(client.download_from_container(&id, Some(options)));
                 let mut archive = Vec::new();

@@ -18,7 +18,8 @@ const STOP_SECONDS: i32 = 30;
 pub(crate) async fn rename(docker: &Docker, object: &str, id: &str, name: &str) -> Result<()> {
     let renamed = docker
         .write("docker:ContainerRename", object, |client| {
-            let (id, options) = (id.to_owned(), RenameContainerOptions { name: name.to_owned() });
+            let id = id.to_owned();
+            let options = RenameContainerOptions { name: name.to_owned() };
             async move { client.rename_container(&id, options).await }
         })
         .await;

@@ -202,7 +202,8 @@ async fn cluster_lifecycle() {
     ];
     let cluster_ref = ClusterRef { scope, name: "prod".to_owned(), anchor_id: cluster.anchor_id.clone() };
     let create = |spec: MachineSpec| {
-        let (cloud, cluster_ref) = (Arc::clone(&cloud), cluster_ref.clone());
+        let cloud = Arc::clone(&cloud);
+        let cluster_ref = cluster_ref.clone();
         async move { cloud.create_machine(&cluster_ref, &spec).await }
     };
     let machines = futures_util::future::try_join_all(specs.iter().cloned().map(create)).await.expect("machines");
@@ -315,7 +316,9 @@ async fn backup_store_lifecycle() {
 #[ignore = "needs Docker"]
 async fn clusters_share_the_ingress() {
     // Two clients, like two Terraform runs.
-    let (one, other, owner) = (cloud().await, cloud().await, OwnershipId::random());
+    let one = cloud().await;
+    let other = cloud().await;
+    let owner = OwnershipId::random();
     let spec = region_spec("test-ingress", "10.206.0.0/20", &[]);
     let region = one.apply_region(&spec, &ApplyContext::new(&owner, None)).await.expect("region");
     let groups = &region.ingress.as_ref().unwrap().target_group_ids;
@@ -326,7 +329,8 @@ async fn clusters_share_the_ingress() {
         let worker = one.create_machine(&cluster, &machine_spec(MachineRole::Worker, "general", 0, None)).await.expect("worker");
         (cluster.anchor_id, [worker.id])
     };
-    let ((blue_anchor, blue), (green_anchor, green)) = (create("blue").await, create("green").await);
+    let (blue_anchor, blue) = create("blue").await;
+    let (green_anchor, green) = create("green").await;
     let healthy = |ids: &[String]| ids.iter().map(|id| (id.clone(), TargetHealth::Healthy)).collect::<BTreeMap<_, _>>();
     let changes: [[&[String]; 2]; 4] = [[&blue, &green], [&[], &green], [&blue, &[]], [&blue, &green]];
     for targets in changes {

@@ -51,8 +51,10 @@ fn rules<'p>(policy: &'p SecurityPolicy, purpose: &str) -> Vec<&'p SecurityPolic
 
 /// Adds rules before it removes any, so that no client that stays allowed is refused in between.
 async fn set_rules(compute: &Compute, policy: &SecurityPolicy, purpose: &str, desired: &[Ipv4Net]) -> Result<()> {
-    let (name, call) = (policy.name(), "compute.securityPolicies.update");
-    let (mut missing, mut outdated): (BTreeSet<Ipv4Net>, Vec<i32>) = (desired.iter().copied().collect(), Vec::new());
+    let name = policy.name();
+    let call = "compute.securityPolicies.update";
+    let mut missing: BTreeSet<Ipv4Net> = desired.iter().copied().collect();
+    let mut outdated: Vec<i32> = Vec::new();
     for rule in rules(policy, purpose) {
         let allowed = allowed_by(rule);
         if allowed.iter().all(|cidr| desired.contains(cidr)) {
@@ -95,7 +97,8 @@ async fn rule_at(compute: &Compute, policy: &str, priority: i32) -> Result<Optio
 impl Balancer<'_> {
     /// Allows only these CIDR blocks and nodes to reach a port.
     pub(super) async fn restrict(&self, port: Port, cidrs: &[Ipv4Net], nodes: &[Ipv4Addr]) -> Result<()> {
-        let (compute, name) = (&self.cloud.compute, &self.name_of(port));
+        let compute = &self.cloud.compute;
+        let name = &self.name_of(port);
         let is_attached = last_segment(BackendService::get(compute, &self.at, name).await?.security_policy.as_ref()) == name;
         if cidrs == [Ipv4Net::default()] {
             if is_attached {
@@ -119,8 +122,8 @@ impl Balancer<'_> {
 
     /// The field of a backend service cannot be written: an insert ignores it.
     async fn attach(&self, service: &str, policy: Option<String>) -> Result<()> {
-        let (call, body) =
-            ("compute.backendServices.setSecurityPolicy", SecurityPolicyReference::new().set_or_clear_security_policy(policy));
+        let call = "compute.backendServices.setSecurityPolicy";
+        let body = SecurityPolicyReference::new().set_or_clear_security_policy(policy);
         change!(
             self.cloud.compute,
             call,

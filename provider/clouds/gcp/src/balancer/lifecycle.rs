@@ -58,7 +58,8 @@ impl Balancer<'_> {
         if let Some(old) = self.counterpart() {
             groups.extend(old.find(self.ports[0]).await?.iter().flat_map(groups_of));
         }
-        let (address, groups) = (&address, &groups);
+        let address = &address;
+        let groups = &groups;
         let apply = |index: usize, nodes| async move {
             let port = self.ports[index];
             Box::pin(self.apply_service(port, groups)).await?;
@@ -94,18 +95,23 @@ impl Balancer<'_> {
     }
 
     async fn apply_group(&self, zone: &str) -> Result<()> {
-        let (compute, name, desired) = (&self.cloud.compute, &self.name, self.group());
+        let compute = &self.cloud.compute;
+        let name = &self.name;
+        let desired = self.group();
         let group = compute.ensure(&Location::Zone(zone.to_owned()), &desired).await?;
         if self.has_ports(&group) {
             return Ok(());
         }
         let body = InstanceGroupsSetNamedPortsRequest::new().set_named_ports(desired.named_ports);
-        let (call, body) = ("compute.instanceGroups.update", body.set_or_clear_fingerprint(group.fingerprint));
+        let call = "compute.instanceGroups.update";
+        let body = body.set_or_clear_fingerprint(group.fingerprint);
         change!(compute, call, name, InstanceGroups.set_named_ports().set_zone(zone).set_instance_group(name).set_body(body))
     }
 
     async fn apply_service(&self, port: Port, groups: &[String]) -> Result<()> {
-        let (compute, name, check) = (&self.cloud.compute, &self.name_of(port), self.health_check(port));
+        let compute = &self.cloud.compute;
+        let name = &self.name_of(port);
+        let check = self.health_check(port);
         if !is_like(&compute.ensure(&self.at, &check).await?, &check) {
             if self.is_public() {
                 change!(
@@ -115,7 +121,8 @@ impl Balancer<'_> {
                     HealthChecks.update().set_health_check(name).set_body(check)
                 )?;
             } else {
-                let (call, region) = ("compute.regionHealthChecks.update", &compute.region);
+                let call = "compute.regionHealthChecks.update";
+                let region = &compute.region;
                 change!(
                     compute,
                     call,
@@ -133,16 +140,17 @@ impl Balancer<'_> {
     }
 
     async fn apply_proxy(&self, port: Port, proxy_protocol: bool) -> Result<()> {
-        let (compute, name, header) =
-            (&self.cloud.compute, &self.name_of(port), if proxy_protocol { "PROXY_V1" } else { "NONE" });
+        let compute = &self.cloud.compute;
+        let name = &self.name_of(port);
+        let header = if proxy_protocol { "PROXY_V1" } else { "NONE" };
         let desired = self.proxy(port).set_proxy_header(header);
         let current = compute.ensure(&self.at, &desired).await?;
         if is_like(&current, &desired) {
             return Ok(());
         }
         if self.is_public() && is_like(&current, &self.proxy(port)) {
-            let (call, body) =
-                ("compute.targetTcpProxies.update", TargetTcpProxiesSetProxyHeaderRequest::new().set_proxy_header(header));
+            let call = "compute.targetTcpProxies.update";
+            let body = TargetTcpProxiesSetProxyHeaderRequest::new().set_proxy_header(header);
             return change!(compute, call, name, TargetTcpProxies.set_proxy_header().set_target_tcp_proxy(name).set_body(body));
         }
         // A regional proxy cannot change.
@@ -152,7 +160,9 @@ impl Balancer<'_> {
     }
 
     async fn apply_rule(&self, port: Port, address: &str, labels: LabelChange<'_>) -> Result<()> {
-        let (compute, name, desired) = (&self.cloud.compute, &self.name_of(port), self.rule(port, address));
+        let compute = &self.cloud.compute;
+        let name = &self.name_of(port);
+        let desired = self.rule(port, address);
         if !is_like(&compute.ensure(&self.at, &desired).await?, &desired) {
             self.delete_part::<ForwardingRule>(port).await?;
         }
@@ -168,7 +178,8 @@ impl Balancer<'_> {
             } else {
                 let body =
                     RegionSetLabelsRequest::new().set_labels(labels).set_or_clear_label_fingerprint(rule.label_fingerprint);
-                let (call, region) = ("compute.forwardingRules.setLabels", &compute.region);
+                let call = "compute.forwardingRules.setLabels";
+                let region = &compute.region;
                 change!(compute, call, name, ForwardingRules.set_labels().set_region(region).set_resource(name).set_body(body))
             }
         })
@@ -182,7 +193,8 @@ impl Balancer<'_> {
     /// Returns `None` if it has no address. `nodes` is [`BalancerSpec::nodes`].
     pub(crate) async fn read(&self, nodes: &[Ipv4Addr]) -> Result<Option<BalancerState>> {
         let Some(address) = self.read_address().await? else { return Ok(None) };
-        let (compute, groups) = (&self.cloud.compute, self.own_groups().await?);
+        let compute = &self.cloud.compute;
+        let groups = self.own_groups().await?;
         let mut state = BalancerState { id: compute.path::<Address>(&self.at, &self.name), address, ..BalancerState::default() };
         let mut headers = Vec::new();
         for (index, port) in self.ports.into_iter().enumerate() {

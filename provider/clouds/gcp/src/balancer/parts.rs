@@ -177,7 +177,8 @@ pub(super) fn with_groups(mut service: BackendService, groups: &[String]) -> Bac
 
 /// Fails if the service has changed since it was read.
 pub(super) async fn update_service(compute: &Compute, at: &Location, service: &BackendService) -> Result<()> {
-    let (name, region) = (service.name(), &compute.region);
+    let name = service.name();
+    let region = &compute.region;
     if *at == Location::Global {
         let call = "compute.backendServices.update";
         return change!(compute, call, name, BackendServices.update().set_backend_service(name).set_body(service.clone()));

@@ -33,11 +33,13 @@ async fn members(compute: &Compute, zone: &str, group: &str) -> Result<Vec<Strin
 }
 
 async fn healthy(compute: &Compute, service: &str, group: &str) -> Result<BTreeSet<String>> {
-    let ((at, name), body) = (locate(service), ResourceGroupReference::new().set_group(group));
+    let (at, name) = locate(service);
+    let body = ResourceGroupReference::new().set_group(group);
     let health = if at == Location::Global {
         read!(compute, "compute.backendServices.get", name, BackendServices.get_health().set_backend_service(name).set_body(body))
     } else {
-        let (call, region) = ("compute.regionBackendServices.get", &compute.region);
+        let call = "compute.regionBackendServices.get";
+        let region = &compute.region;
         read!(compute, call, name, RegionBackendServices.get_health().set_region(region).set_backend_service(name).set_body(body))
     };
     let mut statuses = if_exists(health)?.unwrap_or_default().health_status;
@@ -103,7 +105,8 @@ async fn remove(compute: &Compute, zone: &str, group: &str, ids: &[String]) -> R
         return Ok(());
     }
     let body = InstanceGroupsRemoveInstancesRequest::new().set_instances(references(compute, zone, ids));
-    let (call, mut poll) = ("compute.instanceGroups.update", poll());
+    let call = "compute.instanceGroups.update";
+    let mut poll = poll();
     change!(compute, call, group, InstanceGroups.remove_instances().set_zone(zone).set_instance_group(group).set_body(body))?;
     while members(compute, zone, group).await?.iter().any(|id| ids.contains(id)) {
         poll.pause_or_timeout(&format!("the former targets of `{group}`"), "drained").await?;
@@ -126,7 +129,8 @@ pub(crate) async fn services_of(compute: &Compute, owner: &str, group: &str) -> 
 
 /// Makes an instance group a backend of exactly these services of an owner.
 pub(crate) async fn set_services(cloud: &Gcp, owner: &str, group: &str, desired: &[String]) -> Result<()> {
-    let (compute, _changing) = (&cloud.compute, cloud.changing_backends.lock().await);
+    let compute = &cloud.compute;
+    let _changing = cloud.changing_backends.lock().await;
     let current: BTreeSet<String> = services_of(compute, owner, group).await?.into_iter().collect();
     let changed: Vec<String> = current.symmetric_difference(&desired.iter().cloned().collect()).cloned().collect();
     try_join_all(changed.iter().map(|path| set_backend(compute, path, group, desired.contains(path)))).await.map(drop)

@@ -71,7 +71,8 @@ impl Rules<'_> {
     }
 
     async fn set(&self, rule: Firewall, is_desired: bool) -> Result<()> {
-        let (compute, name) = (&self.cloud.compute, rule.name());
+        let compute = &self.cloud.compute;
+        let name = rule.name();
         if !is_desired {
             return compute.delete_own::<Firewall>(&Global, rule.owner(), name).await;
         }
@@ -109,7 +110,8 @@ impl Rules<'_> {
     }
 
     pub(super) async fn drift(&self) -> Result<Vec<String>> {
-        let (mut changes, clients) = (Vec::new(), self.clients(&self.talos_api_cidrs().await?));
+        let mut changes = Vec::new();
+        let clients = self.clients(&self.talos_api_cidrs().await?);
         for (rule, is_optional) in [(self.nodes(), false), (self.api(), false), (clients, true), (self.ingress(), true)] {
             let is_intact = self.find(&rule).await?.map(|actual| is_same(&actual, &rule));
             changes.extend(drift("firewall rule", rule.name(), is_intact.or(is_optional.then_some(true))));

@@ -51,7 +51,8 @@ impl ClusterApi for Gcp {
         let labels = LabelChange { previous: &anchor.labels, desired: &spec.tags };
         let addresses = public_addresses(self, anchor, nodes).await?;
         let api = BalancerSpec { allowed_cidrs, nodes: &addresses, proxy_protocol: false, labels };
-        let (balancer, rules) = (Balancer::api(self, anchor), Rules { cloud: self, cluster: anchor });
+        let balancer = Balancer::api(self, anchor);
+        let rules = Rules { cloud: self, cluster: anchor };
         tokio::try_join!(
             Box::pin(balancer.apply(&api)),
             Box::pin(rules.apply(&spec.talos_api_allowed_cidrs)),
@@ -83,7 +84,8 @@ impl ClusterApi for Gcp {
         if policy == VolumePolicy::Delete {
             volumes::delete(self, anchor_id).await?;
         }
-        let (balancer, rules) = (Balancer::api(self, anchor), Rules { cloud: self, cluster: anchor });
+        let balancer = Balancer::api(self, anchor);
+        let rules = Rules { cloud: self, cluster: anchor };
         tokio::try_join!(
             Box::pin(balancer.delete()),
             Box::pin(rules.delete()),
@@ -122,7 +124,9 @@ async fn public_addresses(cloud: &Gcp, cluster: &Anchor, nodes: &[Node]) -> Resu
 }
 
 async fn describe(cloud: &Gcp, cluster: &Anchor) -> Result<ClusterState> {
-    let (id, balancer, rules) = (&cluster.record.id, Balancer::api(cloud, cluster), Rules { cloud, cluster });
+    let id = &cluster.record.id;
+    let balancer = Balancer::api(cloud, cluster);
+    let rules = Rules { cloud, cluster };
     let all = node::all(cloud, CACHED).await?.into_iter().filter(|node| node.cluster_id() == id);
     let (copies, nodes): (Vec<Node>, Vec<Node>) = all.partition(Node::is_copy);
     let mut state = ClusterState {

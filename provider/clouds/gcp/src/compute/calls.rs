@@ -82,7 +82,8 @@ macro_rules! read {
 /// Like [`read`], but returns the lists in a field of all pages.
 macro_rules! pages {
     ($compute:expr, $operation:expr, $name:expr, $field:ident of $($request:tt)*) => {{
-        let (mut all, mut token) = (Vec::new(), None::<String>);
+        let mut all = Vec::new();
+        let mut token = None::<String>;
         loop {
             match $crate::compute::read!($compute, $operation, $name, $($request)*.set_or_clear_page_token(token)) {
                 Ok(page) => {

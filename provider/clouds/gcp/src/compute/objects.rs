@@ -83,7 +83,8 @@ impl Compute {
             let mut lists = self.lists.lock().await;
             Arc::clone(lists.entry((TypeId::of::<K>(), at.clone())).or_default())
         };
-        let (compute, at) = (self.clone(), at.clone());
+        let compute = self.clone();
+        let at = at.clone();
         let read = Box::pin(async move { Ok(Untyped(Box::new(K::list(&compute, &at).await?))) });
         Ok(share(&shared, max_age, read).await?.0.downcast_ref::<Vec<K>>().cloned().unwrap_or_default())
     }
@@ -102,7 +103,8 @@ impl Compute {
     /// Creates an object unless it exists, and returns it. Fails if it has another owner.
     pub(crate) fn ensure<'a, K: Kind>(&'a self, at: &'a Location, desired: &'a K) -> BoxFuture<'a, Result<K>> {
         Box::pin(async move {
-            let (object, mut poll) = (format!("`{}`", self.path::<K>(at, desired.name())), poll());
+            let object = format!("`{}`", self.path::<K>(at, desired.name()));
+            let mut poll = poll();
             let mut existing = if_exists(K::get(self, at, desired.name()).await)?;
             while existing.is_none() {
                 // The operation of a killed apply may still run, and may fail.

@@ -31,13 +31,15 @@ fn kube_env(template: &NodeTemplate, architecture: &str) -> String {
     let labels: Vec<String> = template.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let taints: Vec<String> =
         template.taints.iter().map(|it| if it.contains('=') { it.clone() } else { it.replacen(':', "=:", 1) }).collect();
-    let (labels, taints) = (labels.join(","), taints.join(","));
+    let labels = labels.join(",");
+    let taints = taints.join(",");
     format!("AUTOSCALER_ENV_VARS: node_labels={labels};node_taints={taints};os=linux;os_distribution=cos;arch={architecture}\n")
 }
 
 /// Templates cannot change, so the name ends in a hash of the content.
 async fn template(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec, group: &str) -> Result<InstanceTemplate> {
-    let (machine, zones) = (&spec.machine, spec.pool_zones.join(","));
+    let machine = &spec.machine;
+    let zones = spec.pool_zones.join(",");
     let architecture = cloud.machine_type(&machine.machine_type).await?.map(|it| it.architecture).unwrap_or_default();
     let tags = [(GROUP, group), (REVISION, &spec.revision), (POOL_ZONES, &zones)];
     let mut properties = properties(&cluster.record.id, machine, &machine.root_disk.volume_type, &tags);
@@ -53,7 +55,8 @@ async fn template(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec, group: &str) 
 }
 
 pub(super) async fn resize(cloud: &Gcp, zone: &str, name: &str, size: u32) -> Result<()> {
-    let (call, size) = ("compute.instanceGroupManagers.update", size.cast_signed());
+    let call = "compute.instanceGroupManagers.update";
+    let size = size.cast_signed();
     change!(
         cloud.compute,
         call,
@@ -63,7 +66,9 @@ pub(super) async fn resize(cloud: &Gcp, zone: &str, name: &str, size: u32) -> Re
 }
 
 pub(super) async fn apply(cloud: &Gcp, cluster: &Anchor, spec: &GroupSpec) -> Result<()> {
-    let (compute, pool, zone) = (&cloud.compute, &spec.machine.pool, &spec.machine.zone);
+    let compute = &cloud.compute;
+    let pool = &spec.machine.pool;
+    let zone = &spec.machine.zone;
     let name = &group_name(cluster, pool, zone);
     let limits =
         GroupLimits { pool: pool.clone(), min: spec.size.min, max: spec.size.max, autoscaled: spec.node_template.is_some() };

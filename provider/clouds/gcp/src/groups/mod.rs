@@ -50,7 +50,8 @@ impl GroupApi for Gcp {
     }
 
     async fn detach_machines(&self, group: &Group, machine_ids: &[String], replacement: Replacement) -> Result<()> {
-        let (Group { id: name, zone, .. }, mut paths) = (group, Vec::new());
+        let Group { id: name, zone, .. } = group;
+        let mut paths = Vec::new();
         for member in state::members(self, zone, name).await? {
             let id = last_segment(member.instance.as_ref());
             // The tag first, so that the next apply finds the instance.

@@ -69,10 +69,12 @@ fn machine(node: &Node, is_settled: bool) -> GroupMachine {
 
 /// Also returns the IDs of all members, with those that are leaving.
 async fn describe(cloud: &Gcp, cluster: &Anchor, manager: &InstanceGroupManager, nodes: &[Node]) -> Result<(Group, Vec<String>)> {
-    let (name, zone) = (manager.name(), last_segment(manager.zone.as_ref()));
+    let name = manager.name();
+    let zone = last_segment(manager.zone.as_ref());
     let (owner, path) = as_backend(cloud, cluster, zone, name);
     let target_group_ids = targets::services_of(&cloud.compute, &owner, &path).await?;
-    let (members, template) = (members(cloud, zone, name).await?, template(cloud, manager).await?);
+    let members = members(cloud, zone, name).await?;
+    let template = template(cloud, manager).await?;
     let tags = tags_in(template.metadata.as_ref()).unwrap_or_default();
     let tag = |key: &str| tags.get(key).cloned().unwrap_or_default();
     let limits = cluster.record.groups.get(name).cloned().unwrap_or_default();

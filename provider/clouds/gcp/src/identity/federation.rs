@@ -93,7 +93,9 @@ impl Object<'_> {
 
     /// Sends a change, and waits for its operation.
     async fn change(&self, request: Request<'_>, before: Option<&Value>) -> Result<()> {
-        let (call, object, mut poll) = (request.operation, format!("`{}`", self.path()), poll());
+        let call = request.operation;
+        let object = format!("`{}`", self.path());
+        let mut poll = poll();
         let sent = request.send().await;
         // It fails if it is repeated after a lost response.
         if has_code(&sent, EXISTS) || (sent.is_err() && self.read().await?.as_ref() != before) {
@@ -111,8 +113,11 @@ impl Object<'_> {
 
     /// Creates, restores and updates the object until it has the desired `fields`.
     async fn apply(&self, desired: &Value, fields: &str) -> Result<()> {
-        let (iam, path, [_, create, update, undelete]) = (&self.cloud.iam, self.path(), self.permissions);
-        let (object, mut poll) = (format!("`{path}`"), poll());
+        let iam = &self.cloud.iam;
+        let path = self.path();
+        let [_, create, update, undelete] = self.permissions;
+        let object = format!("`{path}`");
+        let mut poll = poll();
         loop {
             let current = self.read().await?;
             let request = match &current {
@@ -150,7 +155,8 @@ pub(crate) async fn delete(cloud: &Gcp, cluster: &Anchor) -> Result<()> {
     if cluster.record.issuer.is_none() {
         return Ok(());
     }
-    let (pool, provider) = (pool(cloud, cluster), provider(cloud, cluster));
+    let pool = pool(cloud, cluster);
+    let provider = provider(cloud, cluster);
     if let Some(current) = pool.active().await?.filter(|pool| pool["description"] == cluster.owner()) {
         if let Some(current) = provider.active().await? {
             let request = cloud.iam.request(provider.permissions[2], Method::PATCH, &provider.path());

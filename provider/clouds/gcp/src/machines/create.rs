@@ -41,7 +41,8 @@ fn instance(cluster_id: &str, spec: &MachineSpec, name: &str) -> Instance {
 
 /// Returns the name of the new instance.
 async fn launch(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) -> Result<String> {
-    let (at, mut poll) = (Location::Zone(spec.zone.clone()), poll());
+    let at = Location::Zone(spec.zone.clone());
+    let mut poll = poll();
     loop {
         let name = user_data::reserve_name(cloud, cluster_id, spec).await?;
         let desired = instance(cluster_id, spec, &name);
@@ -58,7 +59,9 @@ async fn launch(cloud: &Gcp, cluster_id: &str, spec: &MachineSpec) -> Result<Str
 
 /// Starts an instance if it is stopped, and waits until it runs.
 async fn start(cloud: &Gcp, zone: &str, id: &str) -> Result<Machine> {
-    let (compute, object, mut poll) = (&cloud.compute, format!("instance `{id}`"), poll());
+    let compute = &cloud.compute;
+    let object = format!("instance `{id}`");
+    let mut poll = poll();
     let at = Location::Zone(zone.to_owned());
     loop {
         // Through the list, so that later reads have it.

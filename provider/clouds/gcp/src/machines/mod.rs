@@ -69,13 +69,15 @@ impl MachineApi for Gcp {
 
     async fn change_disk(&self, machine_id: &str, disk: &RootDisk) -> Result<bool> {
         let node = node::find(self, machine_id).await?.ok_or_else(|| deleted(machine_id))?;
-        let (zone, name) = (node.zone(), node.disk_name());
+        let zone = node.zone();
+        let name = node.disk_name();
         let current = root_disk(&Disk::get(&self.compute, &node.location(), name).await?);
         if current.volume_type != disk.volume_type {
             let message = format!("restore `{}`, or replace the node", current.volume_type);
             return Err(Error::Unsupported { feature: format!("changing the type of disk `{name}`"), message });
         }
-        let (grows, body) = (current.size_gib < disk.size_gib, DisksResizeRequest::new().set_size_gb(disk.size_gib));
+        let grows = current.size_gib < disk.size_gib;
+        let body = DisksResizeRequest::new().set_size_gb(disk.size_gib);
         if grows {
             change!(self.compute, "compute.disks.resize", name, Disks.resize().set_zone(zone).set_disk(name).set_body(body))?;
         }
@@ -106,7 +108,8 @@ fn root_disk(disk: &Disk) -> RootDisk {
 
 /// Returns the root disks of a cluster by machine ID.
 pub(crate) async fn root_disks(cloud: &Gcp, cluster_id: &str) -> Result<BTreeMap<String, RootDisk>> {
-    let (nodes, disks) = (node::of_cluster(cloud, cluster_id, CACHED).await?, cloud.compute.list_zonal::<Disk>(CACHED).await?);
+    let nodes = node::of_cluster(cloud, cluster_id, CACHED).await?;
+    let disks = cloud.compute.list_zonal::<Disk>(CACHED).await?;
     let entry = |node: &Node| Some((node.id().to_owned(), root_disk(disks.iter().find(|it| it.name() == node.disk_name())?)));
     Ok(nodes.iter().filter_map(entry).collect())
 }

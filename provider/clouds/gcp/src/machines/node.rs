@@ -116,7 +116,9 @@ impl Node {
         key: &str,
         new: &(dyn Fn(&Metadata) -> Option<String> + Sync),
     ) -> Result<()> {
-        let (call, zone, id) = ("compute.instances.setMetadata", self.zone(), self.id());
+        let call = "compute.instances.setMetadata";
+        let zone = self.zone();
+        let id = self.id();
         while_stale(|| async {
             let mut metadata = self.current(cloud).await?.metadata.unwrap_or_default();
             let new = new(&metadata);
@@ -147,7 +149,10 @@ impl Node {
 
     /// Restores the network tags, and changes the labels of the instance and its root disk.
     pub(crate) async fn retag(&self, cloud: &Gcp, labels: LabelChange<'_>) -> Result<()> {
-        let (compute, zone, id, name) = (&cloud.compute, self.zone(), self.id(), self.disk_name());
+        let compute = &cloud.compute;
+        let zone = self.zone();
+        let id = self.id();
+        let name = self.disk_name();
         let attempt = || async {
             if !self.missing_network_tags().is_empty() {
                 let mut body = self.current(cloud).await?.tags.unwrap_or_default();

@@ -45,7 +45,8 @@ pub(super) async fn reserve_name(cloud: &Gcp, cluster_id: &str, spec: &MachineSp
 
 /// Ends the reservation of a name.
 pub(super) async fn confirm_name(cloud: &Gcp, cluster_id: &str, instance: &str) -> Result<()> {
-    let (id, annotations) = (&secret_id(instance), &Tags::from([(CLUSTER.to_owned(), cluster_id.to_owned())]));
+    let id = &secret_id(instance);
+    let annotations = &Tags::from([(CLUSTER.to_owned(), cluster_id.to_owned())]);
     while_stale(|| async {
         match cloud.secrets.get(id).await? {
             Some(secret) => cloud.secrets.update(&secret, &secret.labels, annotations).await,
@@ -61,7 +62,8 @@ pub(super) async fn delete(cloud: &Gcp, instance: &str) -> Result<()> {
 
 /// Deletes the secrets of a cluster that have no instance.
 pub(crate) async fn delete_unused(cloud: &Gcp, cluster_id: &str) -> Result<()> {
-    let (secrets, instances) = (cloud.secrets.list(CACHED).await?, cloud.compute.list_zonal::<Instance>(FRESH).await?);
+    let secrets = cloud.secrets.list(CACHED).await?;
+    let instances = cloud.compute.list_zonal::<Instance>(FRESH).await?;
     let mut unused: Vec<&str> = secrets.iter().filter(|it| it.annotation(CLUSTER) == cluster_id).map(Secret::id).collect();
     unused.retain(|id| instances.iter().all(|instance| secret_id(instance.name()) != *id));
     try_join_all(unused.iter().map(|id| cloud.secrets.delete(id))).await.map(drop)

@@ -55,7 +55,8 @@ impl DnsEntry {
 
     /// Replaces a record in one step, and waits until the name servers have the change.
     async fn change(&self, cloud: &Gcp, old: Option<Value>, new: Option<Value>) -> Result<()> {
-        let (path, mut poll) = (self.path(cloud, "changes"), poll());
+        let path = self.path(cloud, "changes");
+        let mut poll = poll();
         let body = json!({ "deletions": old.as_slice(), "additions": new.as_slice() });
         let sent = cloud.dns.request("dns.changes.create", Method::POST, &path).json(&body).send().await;
         // It fails if it is repeated after a lost response.

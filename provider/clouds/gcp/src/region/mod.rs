@@ -42,7 +42,8 @@ impl RegionApi for Gcp {
             NetworkSpec::Existing(network) => return Err(existing_network_unsupported(&network.id)),
         };
         check_cidrs(spec.public_ingress, cidr, "ingress_allowed_cidrs", &spec.ingress_allowed_cidrs)?;
-        let (id, zones) = (naming::region_id(&spec.scope, self.region()), self.compute.zones().await?);
+        let id = naming::region_id(&spec.scope, self.region());
+        let zones = self.compute.zones().await?;
         if cx.anchor.is_none() {
             let mut record = Record::new(self, &id, &spec.scope, &spec.scope.region, cx.ownership_id);
             let private = spec.topology == Topology::Private;
@@ -139,7 +140,8 @@ async fn describe(cloud: &Gcp, region: &Anchor) -> Result<RegionState> {
         dns::read(cloud, region)
     )?;
     let mut state = RegionState { drift, dns, nat_addresses: Vec::from_iter(nat), ..recorded_state(cloud, region) };
-    let (records, address) = (&region.record.dns, ingress.as_ref().map(|ingress| &ingress.address));
+    let records = &region.record.dns;
+    let address = ingress.as_ref().map(|ingress| &ingress.address);
     if records.len() > 1 || records.iter().any(|entry| Some(&entry.address) != address) {
         state.drift.push("the region has an outdated DNS record".to_owned());
     }

@@ -29,7 +29,8 @@ fn subnets(cloud: &Gcp, region: &Anchor) -> Vec<Subnetwork> {
 }
 
 fn router(cloud: &Gcp, region: &Anchor) -> Router {
-    let (network, name) = (&region.record.network, nat_name(&region.record.network));
+    let network = &region.record.network;
+    let name = nat_name(&region.record.network);
     let nat = RouterNat::new()
         .set_name(&name)
         .set_nat_ip_allocate_option("MANUAL_ONLY")
@@ -44,7 +45,8 @@ fn router(cloud: &Gcp, region: &Anchor) -> Router {
 }
 
 pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
-    let (compute, record) = (&cloud.compute, &region.record.network);
+    let compute = &cloud.compute;
+    let record = &region.record.network;
     // Without the field, Google would create a legacy network.
     let network = Network::new().set_name(&record.name).set_description(region.owner()).set_auto_create_subnetworks(false);
     compute.ensure(&Global, &network.set_mtu(MTU)).await?;
@@ -54,7 +56,8 @@ pub(super) async fn apply(cloud: &Gcp, region: &Anchor) -> Result<()> {
     if !record.private {
         return Ok(());
     }
-    let (name, desired) = (&nat_name(record), router(cloud, region));
+    let name = &nat_name(record);
+    let desired = router(cloud, region);
     compute.ensure(&Region, &Address::new().set_name(name).set_description(region.owner())).await?;
     let current = compute.ensure(&Region, &desired).await?;
     if is_like(&current, &desired) {
@@ -73,7 +76,8 @@ pub(crate) async fn nat_address(cloud: &Gcp, network: &NetworkRecord) -> Result<
 }
 
 pub(super) async fn read_drift(cloud: &Gcp, region: &Anchor) -> Result<Vec<String>> {
-    let (mut changes, owner) = (Vec::new(), region.owner());
+    let mut changes = Vec::new();
+    let owner = region.owner();
     for subnet in subnets(cloud, region) {
         let current = cloud.compute.find::<Subnetwork>(&Region, &owner, subnet.name()).await?;
         changes.extend(drift("subnet", subnet.name(), current.map(|_| true)));
@@ -100,7 +104,9 @@ pub(super) async fn check_empty(cloud: &Gcp, region: &Anchor) -> Result<()> {
 }
 
 pub(super) async fn delete(cloud: &Gcp, region: &Anchor) -> Result<()> {
-    let (compute, network, owner) = (&cloud.compute, &region.record.network, &region.owner());
+    let compute = &cloud.compute;
+    let network = &region.record.network;
+    let owner = &region.owner();
     if network.private {
         compute.delete_own::<Router>(&Region, owner, &nat_name(network)).await?;
         compute.delete_own::<Address>(&Region, owner, &nat_name(network)).await?;

@@ -51,7 +51,8 @@ impl StorageBucket {
         settings["iamConfiguration"] = Self::private_access();
         let request = self.rest.request("storage.buckets.create", Method::POST, "b").query("project", cloud.project());
         let is_new = unless(EXISTS, request.json(&settings).send().await)?.is_some();
-        let (object, mut poll) = (format!("bucket `{}`", self.name), poll());
+        let object = format!("bucket `{}`", self.name);
+        let mut poll = poll();
         while self.find(cloud).await?.is_none() {
             if !is_new {
                 return Err(Error::NotOwned { object, message: "another project has it. Choose another `name`".to_owned() });
@@ -63,7 +64,8 @@ impl StorageBucket {
 
     /// Deletes the bucket if it exists. Unless `force` is set, it must be empty.
     pub(crate) async fn destroy(&self, force: bool) -> Result<()> {
-        let (object, all) = (format!("bucket `{}`", self.name), self.objects("storage.objects.list", Method::GET));
+        let object = format!("bucket `{}`", self.name);
+        let all = self.objects("storage.objects.list", Method::GET);
         let mut request = all.clone();
         while let Some(page) = if_exists(request.query("versions", "true").send().await)? {
             for versions in items(&page["items"]).chunks(CONCURRENT_DELETIONS) {

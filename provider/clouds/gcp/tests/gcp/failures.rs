@@ -30,14 +30,16 @@ async fn retries_rate_limits_and_reports_failed_operations() {
 #[tokio::test]
 async fn a_group_without_capacity_says_so_and_can_shrink() {
     let sandbox = start().await;
-    let (run, cluster) = (Run::new(&sandbox), &cluster_ref());
+    let run = Run::new(&sandbox);
+    let cluster = &cluster_ref();
     let spec = run.group_spec(&run.apply().await.unwrap().0).await.unwrap();
     let resize = async |size| {
         run.cloud.apply_group(cluster, &GroupSpec { size: GroupSize { min: size, max: size }, ..spec.clone() }).await.unwrap();
         run.cloud.current_groups(&cluster.anchor_id).await.unwrap().groups.remove(0)
     };
     sandbox.configure(|config| config.has_spot_capacity = false);
-    let (group, mut poll) = (resize(2).await, Poll::new(Duration::from_mins(1), Duration::from_secs(1)));
+    let group = resize(2).await;
+    let mut poll = Poll::new(Duration::from_mins(1), Duration::from_secs(1));
     while !run.cloud.launch_failure(&group).await.unwrap().is_some_and(|it| matches!(it.error, Error::Capacity { .. })) {
         assert!(poll.pause().await);
     }
@@ -70,8 +72,8 @@ async fn leaves_the_objects_of_others() {
 async fn a_token_takes_precedence_over_credentials() {
     let sandbox = start().await;
     let account = async |token: Option<&str>| {
-        let (access_token, credentials) =
-            (token.map(|token| token.to_owned().into()), Some(sandbox.credentials().to_string().into()));
+        let access_token = token.map(|token| token.to_owned().into());
+        let credentials = Some(sandbox.credentials().to_string().into());
         clouds_gcp::connect("us-east4", &GcpSettings { credentials, access_token, ..settings(&sandbox) })?.account().await
     };
     assert_eq!(account(None).await.unwrap(), "inferadb-sandbox");
@@ -82,7 +84,8 @@ async fn a_token_takes_precedence_over_credentials() {
 async fn sends_the_billing_project_only_with_the_override() {
     let sandbox = start().await;
     for (overrides, project, is_denied) in [(false, Some("foreign"), false), (true, None, false), (true, Some("foreign"), true)] {
-        let (user_project_override, billing_project) = (Some(overrides), project.map(str::to_owned));
+        let user_project_override = Some(overrides);
+        let billing_project = project.map(str::to_owned);
         let configured = GcpSettings { user_project_override, billing_project, ..settings(&sandbox) };
         let cloud = clouds_gcp::connect("us-east4", &configured).unwrap();
         // Compute Engine has a client of its own.

@@ -197,7 +197,8 @@ impl Run {
 
     /// Returns the out-of-band changes.
     pub(crate) async fn drift(&self) -> Vec<String> {
-        let (cloud, id) = (&self.cloud, &cluster_ref().anchor_id);
+        let cloud = &self.cloud;
+        let id = &cluster_ref().anchor_id;
         let anchor = cloud.anchor(ResourceKind::Cluster, id).await.unwrap().unwrap();
         let mut drift = cloud.read_region("test-nyc1-us-east4").await.unwrap().unwrap().drift;
         drift.extend(cloud.read_cluster(id).await.unwrap().unwrap().drift);

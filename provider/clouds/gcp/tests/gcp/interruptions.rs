@@ -53,7 +53,8 @@ mod slow {
         let sandbox = start().await;
         let changes = || sandbox.ledger().calls().iter().filter(|call| is_change(call) && call.outcome == Outcome::Ok).count();
         private(&sandbox).apply().await.unwrap();
-        let (expected, creation) = (&counts(&sandbox), changes());
+        let expected = &counts(&sandbox);
+        let creation = changes();
         destroy(&sandbox).await;
         let deletion = changes() - creation;
         assert!(creation > deletion && deletion > 50, "{creation} and {deletion}");
@@ -77,14 +78,15 @@ async fn an_instance_that_is_listed_late_stays_only_with_the_same_config() {
     let run = Run::new(&sandbox);
     let spec = run.machine_spec(&run.apply().await.unwrap().0).await.unwrap();
     for (index, user_data, creations) in [(1, "secrets", 0), (2, "other secrets", 1)] {
-        let (spec, cluster) = (MachineSpec { index, ..spec.clone() }, &cluster_ref());
+        let spec = MachineSpec { index, ..spec.clone() };
+        let cluster = &cluster_ref();
         sandbox.configure(|config| config.listing_delay = Duration::from_secs(3));
         assert!(kill_at(&sandbox, |call| call.action == "instances.insert", run.cloud.create_machine(cluster, &spec)).await);
         sandbox.configure(|config| config.listing_delay = Duration::ZERO);
 
         let insert = Matcher::action("instances.insert");
-        let (spec, before) =
-            (MachineSpec { user_data: user_data.as_bytes().to_vec().into(), ..spec }, sandbox.ledger().count(&insert));
+        let spec = MachineSpec { user_data: user_data.as_bytes().to_vec().into(), ..spec };
+        let before = sandbox.ledger().count(&insert);
         let machine = run.cloud.create_machine(cluster, &spec).await.unwrap();
         assert_eq!(sandbox.ledger().count(&insert) - before, creations);
         assert_eq!(*run.cloud.user_data(&machine.id).await.unwrap().unwrap(), user_data.as_bytes());

@@ -33,8 +33,8 @@ async fn changes_cidr_blocks_and_labels() {
 async fn reports_and_reverts_out_of_band_changes() {
     let sandbox = start().await;
     let (_, cluster, machine) = Run::new(&sandbox).apply().await.unwrap();
-    let (instance, service) =
-        (format!("zones/us-east4-a/instances/{}", machine.id), "global/backendServices/test-nyc1-demo-api-6443");
+    let instance = format!("zones/us-east4-a/instances/{}", machine.id);
+    let service = "global/backendServices/test-nyc1-demo-api-6443";
     for (method, path, body) in [
         ("PATCH", "global/firewalls/test-nyc1-demo-from-nodes", json!({ "sourceRanges": ["0.0.0.0/0"] })),
         ("PATCH", "global/healthChecks/test-nyc1-demo-api-6443", json!({ "tcpHealthCheck": { "port": 1 } })),
@@ -102,10 +102,12 @@ async fn stores_objects_in_parts_and_keeps_old_versions() {
     let run = Run::new(&sandbox);
     let state = run.backup().await.unwrap();
     assert_eq!([state.noncurrent_days, state.archive_after_days, state.retention_days], [7, 30, 90].map(Some));
-    let (bucket, key) = (run.cloud.bucket(BUCKET, None).await.unwrap(), "a b/c+d%2F?");
+    let bucket = run.cloud.bucket(BUCKET, None).await.unwrap();
+    let key = "a b/c+d%2F?";
     for content in [Vec::new(), b"abc".repeat(3 << 20)] {
         bucket.put(key, &content, None).await.unwrap();
-        let (mut download, mut read) = (bucket.download(key).await.unwrap(), Vec::new());
+        let mut download = bucket.download(key).await.unwrap();
+        let mut read = Vec::new();
         while let Some(part) = download.next().await.unwrap() {
             read.extend_from_slice(&part);
         }

@@ -32,13 +32,15 @@ async fn main() -> ExitCode {
     let ours = install(test_support::built("terraform-provider-inferadb"));
     let theirs = install(test_support::program("terraform-provider-time"));
     let identity = Identity::generate();
-    let (mut our_starts, mut their_starts) = (Vec::new(), Vec::new());
+    let mut our_starts = Vec::new();
+    let mut their_starts = Vec::new();
     // Each round measures both, so that the load of the machine affects them equally.
     for _ in 0..ROUNDS {
         our_starts.push(plugin::start(&ours, &identity).await);
         their_starts.push(plugin::start(&theirs, &identity).await);
     }
-    let (time, their_time) = (median_time(&mut our_starts), median_time(&mut their_starts));
+    let time = median_time(&mut our_starts);
+    let their_time = median_time(&mut their_starts);
     let ratio = time.as_secs_f64() / their_time.as_secs_f64();
     println!("\nStart a provider and read its schema over mutual TLS");
     println!("  {:<46} {:>8.1} ms", "terraform-provider-time", their_time.as_secs_f64() * 1000.0);

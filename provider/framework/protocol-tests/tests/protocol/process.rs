@@ -130,7 +130,8 @@ async fn exits_during_an_apply_if_the_client_disconnects() {
 
 #[tokio::test]
 async fn exits_if_its_parent_exits_while_a_connection_is_open() {
-    let (identity, socket_directory) = (Identity::generate(), TempDir::new().unwrap());
+    let identity = Identity::generate();
+    let socket_directory = TempDir::new().unwrap();
     let mut plain = command(&identity, socket_directory.path());
     // The shell is the provider's parent, and prints its process ID.
     let mut parent = Command::new("sh");
@@ -226,7 +227,8 @@ async fn logs_in_the_format_of_hclog() {
 
 #[tokio::test]
 async fn the_example_refuses_an_unknown_directory() {
-    let (identity, socket_directory) = (Identity::generate(), TempDir::new().unwrap());
+    let identity = Identity::generate();
+    let socket_directory = TempDir::new().unwrap();
     let example = env!("CARGO_BIN_EXE_terraform-provider-files");
     let mut child = command_of(example, &identity, socket_directory.path()).spawn().unwrap();
     let handshake = Handshake::read(child.stdout.take().unwrap()).await;

@@ -393,7 +393,9 @@ fn describe_block(block: &tfplugin5::schema::Block, depth: usize, lines: &mut Ve
             (attribute.sensitive, "sensitive"),
         ];
         let flags: Vec<&str> = flags.iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| *flag).collect();
-        let (name, flags, description) = (&attribute.name, flags.join(" "), &attribute.description);
+        let name = &attribute.name;
+        let flags = flags.join(" ");
+        let description = &attribute.description;
         let ty = String::from_utf8_lossy(&attribute.r#type);
         lines.push(format!("{indent}{name}: {ty} {flags} \"{description}\""));
     }

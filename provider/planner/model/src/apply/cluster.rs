@@ -48,7 +48,8 @@ impl Executor {
         if self.world.voters() == 0 {
             let id = self.world.named().find(|it| it.is_control_plane()).ok_or(Stop::Lacks("the machine"))?.id;
             self.wait_for("a healthy node", id, Machine::runs_etcd)?;
-            let (restores, version) = (self.provider.config.restores, self.machine(id)?.config.api_server());
+            let restores = self.provider.config.restores;
+            let version = self.machine(id)?.config.api_server();
             self.operate(Operation::Bootstrap, Some(id), |world| {
                 world.update(id, |machine| machine.member = Member::Voter);
                 (world.has_restored_objects, world.manifests) = (restores, version.filter(|_| !restores).unwrap_or(0));

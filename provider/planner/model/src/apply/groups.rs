@@ -23,15 +23,18 @@ impl Executor {
     }
 
     pub(super) fn apply_groups(&mut self, pool: &str, sizes: &BTreeMap<String, u32>, trust: Trust) -> Outcome {
-        let (pool, config) = (Pool::named(pool), self.provider.config);
+        let pool = Pool::named(pool);
+        let config = self.provider.config;
         let takes_over = self.world.groups.iter().any(|group| config.limits(group.pool, group.zone).is_none())
             || self.world.named().any(|it| !it.is_control_plane() && it.id.index >= config.nodes(it.id.pool).count);
         let had_groups = |old: Config| old.autoscales && old.main_pool == pool && old.workers.zones == config.workers.zones;
         let mut waits = takes_over || !self.world.applied.is_some_and(had_groups);
         for (zone, size) in sizes {
-            let (old, zone) = (self.group(pool, zone), zone.parse().unwrap_or_default());
+            let old = self.group(pool, zone);
+            let zone = zone.parse().unwrap_or_default();
             let Some(limits) = config.limits(pool, zone) else { continue };
-            let (old_size, template) = (old.map_or(0, |old| old.size), self.provider.template(pool, trust));
+            let old_size = old.map_or(0, |old| old.size);
+            let template = self.provider.template(pool, trust);
             let group = Group { pool, zone, size: old_size.max(*size), limits, template, is_target: config.ingress };
             waits |= old.is_none_or(|old| old.size < *size || old.template != template);
             if old != Some(group) {
@@ -59,7 +62,8 @@ impl Executor {
     }
 
     pub(super) fn roll_groups(&mut self, pool: &str, trust: Trust) -> Outcome {
-        let (pool, config) = (Pool::named(pool), self.provider.config);
+        let pool = Pool::named(pool);
+        let config = self.provider.config;
         let template = self.provider.template(pool, trust);
         loop {
             self.wait_for_groups(pool)?;

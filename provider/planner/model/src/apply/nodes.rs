@@ -9,9 +9,11 @@ use crate::properties::Property;
 
 impl Executor {
     pub(super) fn create(&mut self, new: &NewNode, kubernetes: &Version) -> Outcome {
-        let (config, pool) = (self.provider.config, Pool::named(&new.node.pool.to_string()));
+        let config = self.provider.config;
+        let pool = Pool::named(&new.node.pool.to_string());
         let id = self.world.next_id(pool, u8::try_from(new.node.index).unwrap_or_default());
-        let (nodes, zone) = (config.nodes(pool), new.zone.parse().unwrap_or_default());
+        let nodes = config.nodes(pool);
+        let zone = new.zone.parse().unwrap_or_default();
         match self.provider.zones.get(&id.place()).filter(|zone| nodes.zones.contains(**zone)) {
             Some(former) => Property::Placement.forbids(*former != zone, "a replacement leaves its zone")?,
             None => self.placed.push((pool, zone)),
@@ -44,7 +46,8 @@ impl Executor {
     }
 
     fn begin_action(&mut self, action: Action, machine: &Machine, trust: Trust) -> Outcome {
-        let (id, running) = (machine.id, machine.config);
+        let id = machine.id;
+        let running = machine.config;
         let specified = self.provider.template(id.pool, trust);
         match action {
             Action::Start => {
@@ -148,7 +151,8 @@ impl Executor {
     fn reboot(&mut self, id: Id, change: impl FnOnce(&mut Machine)) -> Outcome {
         self.contact(id)?;
         // The reboot of a control-plane node may be what brings the API back.
-        let (observed, machine) = (self.observed_world(), self.machine(id)?);
+        let observed = self.observed_world();
+        let machine = self.machine(id)?;
         let may_repair_api = !observed.api_responds() && (machine.record.config.is_none() || self.provider.started.contains(&id));
         let skips_drain =
             machine.is_control_plane() && (may_repair_api || observed.voters() == 1 || machine.member != Member::Voter);
@@ -169,7 +173,8 @@ impl Executor {
     }
 
     pub(super) fn remove(&mut self, id: Id) -> Outcome {
-        let (observed, before) = (self.observed_world(), self.observed(id).filter(Machine::is_control_plane));
+        let observed = self.observed_world();
+        let before = self.observed(id).filter(Machine::is_control_plane);
         let skips_drain = before.is_some_and(|machine| !machine.votes()) && !observed.api_responds();
         // If it began to vote just before its termination, etcd would lose its quorum for good.
         let may_be_needed = observed.count(Machine::votes) <= observed.voters().div_ceil(2);

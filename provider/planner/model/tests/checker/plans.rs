@@ -8,7 +8,8 @@ use planner_model::{Config, Fault, World};
 use crate::scenarios::{autoscaling, servers};
 
 fn describe(world: &World, config: Config) -> Vec<String> {
-    let (spec, observed) = (config.spec(), world.observe(config));
+    let spec = config.spec();
+    let observed = world.observe(config);
     plan(&spec, &observed).unwrap().describe(&spec, &observed, "none").lines().map(String::from).collect()
 }
 
@@ -87,7 +88,8 @@ fn says_why_it_does_not_repair() {
 fn only_replacements_need_more_steps_for_1000_workers() {
     for (change, most_steps) in [("both versions", 20), ("reboot patch", 10), ("rename", 10), ("worker type", 501)] {
         let config = servers(3, 1).with(&[change]).unwrap();
-        let (mut spec, mut observed) = (config.spec(), World::with(servers(3, 1)).observe(config));
+        let mut spec = config.spec();
+        let mut observed = World::with(servers(3, 1)).observe(config);
         let worker = observed.machines.pop().unwrap();
         observed.machines.extend((0..1000).map(|index| Machine {
             id: MachineId(format!("i-{index:017}")),

@@ -24,7 +24,8 @@ pub(crate) async fn bootstrap_etcd(cx: &Context<'_>) -> Result<(), Diagnostics> 
 /// Returns the address of the node that bootstraps etcd. It is tagged before the bootstrap, so that a later create chooses it
 /// again: a bootstrap of another node would create a second etcd cluster.
 async fn bootstrap_node(cx: &Context<'_>) -> Result<String, Diagnostics> {
-    let (operation, machines) = (&cx.operation, &cx.observed.machines);
+    let operation = &cx.operation;
+    let machines = &cx.observed.machines;
     let control_plane: Vec<&Machine> = machines.iter().filter(|machine| machine.role == MachineRole::ControlPlane).collect();
     if let Some(tagged) = control_plane.iter().find(|machine| machine.tags.contains_key(BOOTSTRAP_TAG)) {
         return require_address(tagged);

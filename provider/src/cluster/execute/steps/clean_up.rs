@@ -50,7 +50,8 @@ pub(crate) async fn clean_up(cx: &Context<'_>) -> Result<(), Diagnostics> {
 /// Deletes the Kubernetes nodes of lost machines. There is no cloud controller that does it, and the pods of a StatefulSet would
 /// wait for these nodes forever.
 async fn delete_kubernetes_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
-    let (operation, machines) = (&cx.operation, &cx.observed.machines);
+    let operation = &cx.operation;
+    let machines = &cx.observed.machines;
     let addresses: BTreeSet<String> =
         machines.iter().filter_map(|machine| machine.private_ip).map(|address| address.to_string()).collect();
     let give_up_at = Instant::now() + UNREACHABLE_AFTER;

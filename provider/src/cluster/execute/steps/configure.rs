@@ -24,7 +24,8 @@ pub(crate) async fn configure_node(
     is_first: bool,
 ) -> Result<(), Diagnostics> {
     cx.report("Applying the machine config");
-    let (address, specified) = (&node.address()?, cx.specified(node)?);
+    let address = &node.address()?;
+    let specified = cx.specified(node)?;
     let running = node.facts.config().filter(|_| !cx.run.is_creating());
     let config =
         running.as_ref().map_or_else(|| specified.clone(), |running| at_running_versions(cx.run.spec, running, &specified));
@@ -57,7 +58,8 @@ pub(crate) async fn configure_node(
 
 /// Waits until the kubelet and the static pods run with the node's config.
 pub(crate) async fn check_health(cx: &Context<'_>, node: ObservedNode<'_>) -> Result<(), Diagnostics> {
-    let (address, failed) = (&node.address()?, |error| unhealthy_with_config(&node.name(), &error));
+    let address = &node.address()?;
+    let failed = |error| unhealthy_with_config(&node.name(), &error);
     Box::pin(cx.operation.wait_for_kubelet(address)).await.map_err(failed)?;
     if node.is_control_plane() {
         Box::pin(cx.operation.wait_for_static_pods(address)).await.map_err(failed)?;
@@ -84,7 +86,8 @@ async fn replace_taints(
     before: &MachineConfig,
     after: &MachineConfig,
 ) -> Result<(), Diagnostics> {
-    let (before, after) = (before.detect_inputs().taints, after.detect_inputs().taints);
+    let before = before.detect_inputs().taints;
+    let after = after.detect_inputs().taints;
     if before == after {
         return Ok(());
     }
@@ -93,7 +96,9 @@ async fn replace_taints(
 }
 
 async fn apply_with_reboot(cx: &Context<'_>, node: ObservedNode<'_>, config: &MachineConfig) -> Result<(), Diagnostics> {
-    let (operation, address, config) = (cx.within(BOOT_TIMEOUT), &node.address()?, config.to_yaml());
+    let operation = cx.within(BOOT_TIMEOUT);
+    let address = &node.address()?;
+    let config = config.to_yaml();
     let failed = |error| cx.wait_error(error);
     operation.stage_config(address, config).await.map_err(failed)?;
     if cx.run.spec.rebuilds_machines() {

@@ -31,7 +31,8 @@ impl Boot<'_> {
         configs: &ConfigGenerator<'_>,
     ) -> Result<(MachineSpec, MachineConfig), Diagnostics> {
         let Self { node, zone, image_id, trust } = self;
-        let (spec, region) = (cx.run.spec, &cx.run.region_context.region);
+        let spec = cx.run.spec;
+        let region = &cx.run.region_context.region;
         let subnet = region.subnets.iter().find(|subnet| subnet.zone == zone).ok_or_else(|| {
             Diagnostic::error(format!("The region has no subnet in `{zone}`")).detail("Apply its `inferadb_region` first.")
         })?;
@@ -98,7 +99,8 @@ pub(crate) async fn create_machines(
 }
 
 async fn create_machine(cx: &Context<'_>, spec: MachineSpec, config: MachineConfig) -> Result<(), Diagnostic> {
-    let (run, name) = (cx.run, spec.name());
+    let run = cx.run;
+    let name = spec.name();
     let created = run.cloud().create_machine(&run.cluster_ref(), &spec).await;
     let machine = created.map_err(|error| diagnostics::apply_error(&format!("Cannot create node `{name}`"), &error))?;
     tracing::info!(node = name, instance = machine.id, "created the node");
@@ -115,7 +117,8 @@ async fn create_machine(cx: &Context<'_>, spec: MachineSpec, config: MachineConf
 
 /// Starts a stopped machine, or waits for one that an interrupted apply has just created.
 pub(crate) async fn start_machine(cx: &Context<'_>, node: ObservedNode<'_>, trust: Trust) -> Result<(), Diagnostics> {
-    let (run, name) = (cx.run, node.name());
+    let run = cx.run;
+    let name = node.name();
     cx.report("Starting");
     // It keeps its disk, so no image is uploaded for it.
     let image_id = match run.spec.cloud().descriptor().imported_schematic() {

@@ -21,7 +21,8 @@ pub(crate) async fn while_drained(
     if cx.run.is_creating() || (node.is_control_plane() && !node.state.is_voter()) {
         return change.await;
     }
-    let (address, name) = (&node.address()?, &cx.kubernetes_name(node).await?);
+    let address = &node.address()?;
+    let name = &cx.kubernetes_name(node).await?;
     let observation = &cx.observed.observation;
     let is_only_member = node.is_control_plane() && observation.voters() == 1;
     let changed = async {
@@ -53,7 +54,9 @@ pub(crate) async fn while_drained(
 
 /// Waits until a node is ready, and uncordons it if a drain has cordoned it.
 async fn return_to_service(cx: &Context<'_>, node: ObservedNode<'_>, time: Duration) -> Result<(), Diagnostics> {
-    let (operation, nodes, readiness) = (cx.within(time), [node.address()?], cx.readiness()?);
+    let operation = cx.within(time);
+    let nodes = [node.address()?];
+    let readiness = cx.readiness()?;
     let control_plane: &[String] = if node.is_control_plane() { &nodes } else { &[] };
     let wait = async {
         operation.wait_for_voters(control_plane, &[]).await?;

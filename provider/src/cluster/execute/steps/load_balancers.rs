@@ -26,7 +26,8 @@ pub(crate) struct LoadBalancers {
 impl LoadBalancers {
     /// Registers the control plane and opens the firewalls for the machines that exist. No node can join without that.
     pub(crate) async fn admit(&mut self, cx: &Context<'_>) -> Result<(), Diagnostics> {
-        let (run, region) = (cx.run, &cx.run.region_context.region);
+        let run = cx.run;
+        let region = &cx.run.region_context.region;
         let mut addresses: Vec<Ipv4Addr> = cx.observed.machines.iter().filter_map(|machine| machine.public_ip).collect();
         addresses.extend(region.nat_addresses.iter().filter(|_| run.cluster.public_api == Some(true)));
         if self.addresses.replace(addresses.clone()).as_ref() != Some(&addresses) {

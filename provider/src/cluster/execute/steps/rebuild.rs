@@ -11,7 +11,9 @@ use crate::cluster::execute::run::{BOOT_TIMEOUT, Context, ObservedNode};
 use crate::diagnostics;
 
 pub(crate) async fn rebuild_machine(cx: &Context<'_>, node: ObservedNode<'_>, trust: Trust) -> Result<(), Diagnostics> {
-    let (run, name, version) = (cx.run, node.name(), cx.run.spec.talos_version());
+    let run = cx.run;
+    let name = node.name();
+    let version = cx.run.spec.talos_version();
     check_running_configs(cx)?;
     let failed = |error: clouds::Error| diagnostics::apply_error(&format!("Cannot replace node `{name}`"), &error);
     let image_id = run.image(&node.machine.machine_type, None).await?;

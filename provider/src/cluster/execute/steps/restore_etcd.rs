@@ -17,7 +17,8 @@ use crate::diagnostics;
 impl Restore {
     /// Bootstraps etcd on `node` from the snapshot, unless a control-plane node has etcd data.
     pub(crate) async fn bootstrap(&self, cx: &Context<'_>, node: &str) -> Result<(), Diagnostics> {
-        let (operation, machines) = (&cx.operation, &cx.observed.machines);
+        let operation = &cx.operation;
+        let machines = &cx.observed.machines;
         let control_plane = &talos_addresses(machines.iter(), MachineRole::ControlPlane);
         if operation.is_etcd_bootstrapped(control_plane).await.map_err(lifecycle_error)? {
             // Not `bootstrap`: if that has just begun, the node can still have no data, and would start an empty etcd cluster.
@@ -76,7 +77,8 @@ impl Restore {
 
 /// Adapts the restored Kubernetes objects to the new cluster, while it starts.
 pub(crate) async fn adapt_restored_objects(cx: &Context<'_>) -> Result<(), Diagnostics> {
-    let (operation, machines) = (&cx.operation, &cx.observed.machines);
+    let operation = &cx.operation;
+    let machines = &cx.observed.machines;
     cx.report("Adapting the restored objects");
     Box::pin(operation.wait_for_api_servers(&talos_addresses(machines, MachineRole::ControlPlane)))
         .await
@@ -102,7 +104,8 @@ pub(crate) async fn adapt_restored_objects(cx: &Context<'_>) -> Result<(), Diagn
 /// Deletes the old cluster's nodes from Kubernetes, except for those whose name a new node has. Kubernetes may have no pod CIDR
 /// blocks for new nodes while they exist.
 async fn delete_old_nodes(cx: &Context<'_>) -> Result<(), Diagnostics> {
-    let (operation, machines) = (&cx.operation, &cx.observed.machines);
+    let operation = &cx.operation;
+    let machines = &cx.observed.machines;
     let addresses: Vec<String> = machines.iter().map(require_address).collect::<Result<_, _>>()?;
     let names = operation.node_names(&addresses).await.map_err(lifecycle_error)?;
     operation.wait_for_kubernetes_api().await.map_err(lifecycle_error)?;

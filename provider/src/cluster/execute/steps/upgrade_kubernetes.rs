@@ -85,8 +85,11 @@ fn refused(summary: &str, problem: &str) -> Diagnostic {
 }
 
 pub(crate) async fn set_version(cx: &Context<'_>, node: ObservedNode<'_>, component: Component) -> Result<(), Diagnostics> {
-    let (operation, address, version) = (&cx.operation, &node.address()?, cx.run.spec.kubernetes_version());
-    let (name, program) = (node.name(), component.name());
+    let operation = &cx.operation;
+    let address = &node.address()?;
+    let version = cx.run.spec.kubernetes_version();
+    let name = node.name();
+    let program = component.name();
     cx.report(&format!("Changing {program} to {version}"));
     // The planner changes the other components after all API servers, and from then on there is no way back.
     if component != Component::ApiServer {

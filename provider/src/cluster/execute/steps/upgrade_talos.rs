@@ -27,7 +27,8 @@ fn installer(cx: &Context<'_>, schematic: Option<&str>, version: &TalosVersion) 
 }
 
 pub(crate) async fn upgrade_talos(cx: &Context<'_>, node: ObservedNode<'_>, is_first: bool) -> Result<(), Diagnostics> {
-    let (spec, address) = (cx.run.spec, &node.address()?);
+    let spec = cx.run.spec;
+    let address = &node.address()?;
     if is_first {
         check_running_configs(cx)?;
         cx.run.region_context.create_schematic(spec).await?;
@@ -96,7 +97,8 @@ pub(crate) fn check_running_configs(cx: &Context<'_>) -> Result<(), Diagnostics>
 }
 
 fn explain(cx: &Context<'_>, node: ObservedNode<'_>, running: Option<&Installation>, error: &lifecycle::Error) -> Diagnostic {
-    let (name, id) = (node.name(), &node.machine.id);
+    let name = node.name();
+    let id = &node.machine.id;
     let is_upgrade = node.facts.talos.as_ref().is_some_and(|talos| talos.version < *cx.run.spec.talos_version());
     let next_step = match (error, running) {
         (lifecycle::Error::Installer { .. }, _) if !is_upgrade => {

@@ -35,7 +35,8 @@ fn has_booted(cx: &Context<'_>, node: &ObservedNode<'_>) -> bool {
 /// Waits for the Talos API.
 pub(crate) async fn contact_nodes(cx: &Context<'_>, nodes: Vec<ObservedNode<'_>>) -> Result<(), Diagnostics> {
     let operation = cx.within(if nodes.iter().any(|node| has_booted(cx, node)) { BOOT_TIMEOUT } else { RESPONSE_TIMEOUT });
-    let (ids, addresses) = (ids(&nodes), addresses(&nodes, |_| true)?);
+    let ids = ids(&nodes);
+    let addresses = addresses(&nodes, |_| true)?;
     let machines: Vec<&Machine> = nodes.iter().map(|node| node.machine).collect();
     let wait = async {
         tokio::select! {
@@ -98,7 +99,8 @@ async fn wait_until_healthy(cx: &Context<'_>, nodes: &[ObservedNode<'_>]) -> Res
         .map(|node| check_health(cx, *node))
         .collect();
     let operation = &cx.within(if nodes.iter().any(|node| has_booted(cx, node)) { BOOT_TIMEOUT } else { RECOVERY_TIMEOUT });
-    let (all, control_plane) = (addresses(nodes, |_| true)?, addresses(nodes, |node| node.state.etcd.is_some())?);
+    let all = addresses(nodes, |_| true)?;
+    let control_plane = addresses(nodes, |node| node.state.etcd.is_some())?;
     let witnesses = cx.observed.addresses(planner::Machine::is_healthy_voter);
     let readiness = cx.readiness()?;
     let etcd = || async { operation.wait_for_voters(&control_plane, &witnesses).await };

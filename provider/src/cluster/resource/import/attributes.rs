@@ -154,7 +154,8 @@ async fn image(region_context: &RegionContext, id: &MemberId, cluster: &ClusterS
     let with_extensions = region_context.cloud.uploaded_images(&cluster).await.unwrap_or_default();
     let mut official: BTreeMap<(&str, &str), bool> = BTreeMap::new();
     for node in &existing.nodes {
-        let (image_id, machine_type) = (node.machine.image_id.as_str(), node.machine.machine_type.as_str());
+        let image_id = node.machine.image_id.as_str();
+        let machine_type = node.machine.machine_type.as_str();
         if with_extensions.iter().any(|uploaded| uploaded == image_id) {
             continue;
         }
@@ -265,7 +266,8 @@ fn disk(
     if let Some(disk) = details.root_disks.get(&sample.machine.id) {
         return (i64::from(disk.size_gib), Some(disk.volume_type.clone()));
     }
-    let (size, disk_type) = (DEFAULT_DISK_SIZE, region_context.region_id.cloud_region.descriptor().disk_types.first().copied());
+    let size = DEFAULT_DISK_SIZE;
+    let disk_type = region_context.region_id.cloud_region.descriptor().disk_types.first().copied();
     if let Some(disk_type) = disk_type {
         cx.warn(Diagnostic::warning(format!("Cannot find the root disk of node `{}`", sample.name)).detail(format!(
             "The disk is detached or has lost its tags, so the import assumes `disk_size = {size}` and `disk_type = \"{disk_type}\"`. If the disk \

@@ -11,7 +11,8 @@ pub(super) fn check_region(plan: &ClusterModel, errors: &mut Diagnostics) {
     let (Some(key), Ok(region_id)) = (plan.setting(Setting::DiskKey).into_known(), parse_region_id(&plan.region_id)) else {
         return;
     };
-    let (region, path) = (&region_id.cloud_region.provider_region, plan.setting_path(Setting::DiskKey));
+    let region = &region_id.cloud_region.provider_region;
+    let path = plan.setting_path(Setting::DiskKey);
     if let Some(other) = (region_id.cloud_region.descriptor().key_region)(&key).filter(|other| other != region) {
         errors.push(
             Diagnostic::error(format!("The KMS key is in `{other}`, but the cluster is in `{region}`"))

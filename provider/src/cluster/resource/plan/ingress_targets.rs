@@ -41,7 +41,9 @@ fn workers(state: &ClusterModel) -> BTreeSet<&String> {
 /// Returns a warning if this number of workers exceeds the default quota.
 fn targets_warning(cloud: ProviderType, workers: usize) -> Option<Diagnostic> {
     let limits = cloud.descriptor().ingress.as_ref()?;
-    let (targets, max, quota) = (workers * limits.targets_per_worker, limits.max_targets, limits.quota);
+    let targets = workers * limits.targets_per_worker;
+    let max = limits.max_targets;
+    let quota = limits.quota;
     if targets <= max {
         return None;
     }

@@ -36,7 +36,8 @@ struct Range {
 /// Returns the version before and after an upgrade, or `None` if the plan has none.
 fn upgrade(prior: &ClusterModel, plan: &ClusterModel) -> Option<(KubernetesVersion, KubernetesVersion)> {
     let version = |value: &Value<String>| value.as_str().and_then(|text| KubernetesVersion::parse(text).ok());
-    let (before, after) = (version(&prior.kubernetes_version)?, version(&plan.kubernetes_version)?);
+    let before = version(&prior.kubernetes_version)?;
+    let after = version(&plan.kubernetes_version)?;
     (before != after).then_some((before, after))
 }
 

@@ -29,10 +29,12 @@ fn sizes(model: &ClusterModel) -> Option<BTreeMap<Option<&str>, Size>> {
 
 /// Returns the error for more nodes than blocks. `config` is that of a control-plane node.
 pub(super) fn check_pod_blocks(prior: Option<&ClusterModel>, plan: &ClusterModel, config: &MachineConfig) -> Option<Diagnostic> {
-    let (pods, mask) = (cidr::parse(plan.pod_cidr.as_str()?).ok()?, config.node_mask()?);
+    let pods = cidr::parse(plan.pod_cidr.as_str()?).ok()?;
+    let mask = config.node_mask()?;
     let blocks = mask.checked_sub(pods.prefix_len()).map_or(Some(0), |bits| 1_u64.checked_shl(bits.into()))?;
     let region: RegionId = plan.region_id.as_str()?.parse().ok()?;
-    let (before, after) = (prior.and_then(sizes).unwrap_or_default(), sizes(plan)?);
+    let before = prior.and_then(sizes).unwrap_or_default();
+    let after = sizes(plan)?;
     // An imported cluster can be too large already. That must not prevent its upgrades and repairs.
     if after.iter().all(|(pool, new)| before.get(pool).is_some_and(|old| new.nodes <= old.nodes && new.surge <= old.surge)) {
         return None;

@@ -49,7 +49,9 @@ pub(super) async fn plan_steps(
         return Ok(None);
     };
     let keyring = &keyring.clone().for_generation(spec.ca_generation)?;
-    let (prior_spec, records, journal) = (Spec::parse(prior), &records_of(prior), &Journal::default());
+    let prior_spec = Spec::parse(prior);
+    let records = &records_of(prior);
+    let journal = &Journal::default();
     let observed = &Comparison { spec, prior: prior_spec.as_ref(), keyring, facts, records, journal, phase: Phase::Running }
         .observation()?;
 

@@ -8,7 +8,8 @@ use crate::cluster::model::ClusterModel;
 
 /// Returns the error for an upgrade that nodes cannot do on their existing disks.
 pub(super) fn check_talos_upgrade(prior: &ClusterModel, plan: &ClusterModel) -> Option<Diagnostic> {
-    let (before, after) = (talos(&prior.talos_version)?, talos(&plan.talos_version)?);
+    let before = talos(&prior.talos_version)?;
+    let after = talos(&plan.talos_version)?;
     let next_minor = before.minor() + 1;
     if !(before.minor()..=next_minor).contains(&after.minor()) {
         let error = if after > before {

@@ -19,7 +19,8 @@ pub(super) fn warn_about_result(cx: &PlanContext<ProviderData>, spec: &Spec, war
     let cluster = &spec.id.name;
     let warn = |summary: String, detail: String| cx.warn(Diagnostic::warning(summary).detail(detail));
     let mut not_repaired: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    let (mut down, mut newer) = (Vec::new(), Vec::new());
+    let mut down = Vec::new();
+    let mut newer = Vec::new();
     // The refresh has warned about the others.
     let responds =
         |node: &NodeName| facts.into_iter().flat_map(|facts| &facts.machines).any(|it| it.talos.is_some() && it.node() == *node);

@@ -185,7 +185,8 @@ fn keep_equal_configs(compare: Compare, bundle: &SecretsBundle, prior: &ClusterM
 fn equal_configs(bundle: &SecretsBundle, prior: &ClusterModel, one: &ClusterModel, other: &ClusterModel) -> Option<bool> {
     let configs = ConfigInput::new(one)?.with_secrets(bundle);
     let other_configs = ConfigInput::new(other)?.with_secrets(bundle);
-    let (nodes, other_nodes) = (nodes_of_all_pools(one)?, nodes_of_all_pools(other)?);
+    let nodes = nodes_of_all_pools(one)?;
+    let other_nodes = nodes_of_all_pools(other)?;
     let mut compared = BTreeSet::new();
     for (name, node) in &nodes {
         let existing = prior.node(name);

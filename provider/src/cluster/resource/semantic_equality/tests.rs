@@ -232,7 +232,8 @@ fn the_order_of_pools_does_not_matter() {
         model.worker_pool = Value::Known(all.to_vec());
         model
     };
-    let (prior, mut config) = (ordered(["general", "database"]), ordered(["database", "general"]));
+    let prior = ordered(["general", "database"]);
+    let mut config = ordered(["database", "general"]);
     assert!(planned(&prior, &config) == prior);
     // A pool that changes keeps its configured position.
     general_pool(&mut config).count = 3.into();

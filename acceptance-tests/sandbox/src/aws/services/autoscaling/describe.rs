@@ -27,7 +27,8 @@ fn page_size(parameters: &Parameters, default: usize) -> Result<usize, AwsError>
 /// `DescribeAutoScalingGroups`, by name or with the filter `tag-key`.
 pub(super) fn groups(state: &State, request: &Request, account: &str, result: &mut Element) -> Result<(), AwsError> {
     let parameters = &request.parameters;
-    let (names, filters) = (parameters.list("AutoScalingGroupNames"), parameters.structures("Filters"));
+    let names = parameters.list("AutoScalingGroupNames");
+    let filters = parameters.structures("Filters");
     if filters.iter().any(|filter| filter.get("Name") != Some("tag-key")) {
         return Err(invalid("The sandbox only has the filter 'tag-key' for groups"));
     }

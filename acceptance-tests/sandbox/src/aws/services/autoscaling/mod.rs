@@ -27,7 +27,8 @@ fn key(request: &Request, account: &str, name: Option<&str>) -> Key {
 }
 
 pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> Result<Response, AwsError> {
-    let (action, parameters) = (request.action.as_str(), &request.parameters);
+    let action = request.action.as_str();
+    let parameters = &request.parameters;
     let key = key(request, account, parameters.get("AutoScalingGroupName"));
     let mut result = Element::new(&format!("{action}Result"));
     match action {

@@ -26,7 +26,8 @@ const SPOT_STRATEGIES: &[&str] =
     &["lowest-price", "capacity-optimized", "capacity-optimized-prioritized", "price-capacity-optimized"];
 
 pub(super) async fn create(cloud: &Cloud, request: &Request, key: Key) -> Result<(), AwsError> {
-    let (parameters, name) = (&request.parameters, &key.2);
+    let parameters = &request.parameters;
+    let name = &key.2;
     if !(1..=255).contains(&name.len()) || name.contains(':') {
         return Err(invalid(format!("The name '{name}' is not valid for a group")));
     }
@@ -133,7 +134,8 @@ fn set_size(parameters: &Parameters, group: &mut Group) -> Result<(), AwsError> 
     let number = |name: &str| {
         parameters.get(name).map(|text| text.parse::<usize>().map_err(|_| invalid(format!("{name} is not valid")))).transpose()
     };
-    let (min, max) = (number("MinSize")?.unwrap_or(group.min), number("MaxSize")?.unwrap_or(group.max));
+    let min = number("MinSize")?.unwrap_or(group.min);
+    let max = number("MaxSize")?.unwrap_or(group.max);
     if min > max {
         return Err(invalid(format!("Max bound, {max}, must be greater than or equal to min bound, {min}")));
     }

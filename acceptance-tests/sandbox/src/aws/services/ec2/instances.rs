@@ -73,7 +73,8 @@ pub(crate) async fn describe(cloud: &Cloud, request: &mut Request, account: &str
 fn take_filters(request: &mut Request) -> (Vec<Vec<String>>, Vec<Vec<String>>) {
     let filters = request.parameters.structures("Filter");
     request.parameters.remove_below("Filter");
-    let (mut states, mut tokens) = (Vec::new(), Vec::new());
+    let mut states = Vec::new();
+    let mut tokens = Vec::new();
     let mut index = 0;
     for filter in filters {
         let name = filter.get("Name").unwrap_or_default();

@@ -56,7 +56,8 @@ pub(crate) async fn execute(cloud: &Cloud, request: &Request, account: &str) -> 
 
 /// Returns the visible template that a request names. The codes are from the EC2 API reference, "Error codes".
 fn find(state: &State, request: &Request, account: &str) -> Result<(String, LaunchTemplate), AwsError> {
-    let (id, name) = (request.parameters.get("LaunchTemplateId"), request.parameters.get("LaunchTemplateName"));
+    let id = request.parameters.get("LaunchTemplateId");
+    let name = request.parameters.get("LaunchTemplateName");
     let found = state.launch_templates.iter().find(|(own_id, template)| {
         let is_named = id == Some(own_id.as_str()) || name == Some(template.name.as_str());
         is_named && template.account == account && template.region == request.region && !state.is_hidden(own_id)

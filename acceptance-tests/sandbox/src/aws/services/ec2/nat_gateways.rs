@@ -30,11 +30,13 @@ pub(crate) fn exists(cloud: &Cloud, id: &str) -> bool {
 pub(crate) async fn create(cloud: &Cloud, request: &Request, account: &str, ticket: &Ticket) -> Result<Response, AwsError> {
     let caller = caller(request, account);
     let parameter = |key: &str| request.parameters.get(key).unwrap_or_default();
-    let (subnet, allocation) = (parameter("SubnetId"), parameter("AllocationId"));
+    let subnet = parameter("SubnetId");
+    let allocation = parameter("AllocationId");
     let subnets = cloud.moto.ec2(caller, "DescribeSubnets", &[("SubnetId.1", subnet)]).await;
     let subnets = subnets.map_err(|_| visibility::not_found(subnet))?;
     let subnet = subnets.at(&["subnetSet", "item"]).cloned().unwrap_or_default();
-    let (zone, vpc) = (subnet.text_of("availabilityZone"), subnet.text_of("vpcId"));
+    let zone = subnet.text_of("availabilityZone");
+    let vpc = subnet.text_of("vpcId");
     let counts = |gateway: &&NatGateway| {
         gateway.account == account && gateway.zone == zone && !["failed", "deleted"].contains(&gateway.state())
     };
@@ -141,7 +143,9 @@ pub(crate) fn delete(cloud: &Arc<Cloud>, request: &Request, account: &str) -> Re
         is_new
     };
     if is_new {
-        let (account, region, id) = (account.to_owned(), request.region.clone(), id.clone());
+        let account = account.to_owned();
+        let region = request.region.clone();
+        let id = id.clone();
         cloud.later(delay, |cloud| async move {
             let _writing = cloud.writing.lock().await;
             if let Err(error) = remove(&cloud, Caller { account: &account, region: &region }, &id).await {

@@ -153,7 +153,8 @@ fn count(request: &Request) -> Result<usize, AwsError> {
             .filter(|value| *value > 0)
             .ok_or_else(|| invalid(format!("Value ({value}) for parameter {key} is invalid.")))
     };
-    let (minimum, maximum) = (number("MinCount")?, number("MaxCount")?);
+    let minimum = number("MinCount")?;
+    let maximum = number("MaxCount")?;
     if minimum > maximum {
         return Err(invalid("The MinCount may not be greater than the MaxCount"));
     }

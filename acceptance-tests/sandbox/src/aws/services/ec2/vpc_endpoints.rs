@@ -18,7 +18,8 @@ pub(crate) async fn existing(cloud: &Cloud, caller: Caller<'_>) -> Result<Vec<El
 
 /// `CreateVpcEndpoint`: a route table has one route to a service (eksctl-io/eksctl#2510).
 pub(crate) async fn check(cloud: &Cloud, request: &Request, account: &str) -> Result<(), AwsError> {
-    let (service, tables) = (request.parameters.get("ServiceName").unwrap_or_default(), request.parameters.list("RouteTableId"));
+    let service = request.parameters.get("ServiceName").unwrap_or_default();
+    let tables = request.parameters.list("RouteTableId");
     for other in existing(cloud, caller(request, account)).await?.iter().filter(|item| item.text_of("serviceName") == service) {
         let own =
             other.child("routeTableIdSet").map(|set| set.elements().map(Element::text).collect::<Vec<_>>()).unwrap_or_default();
@@ -65,7 +66,9 @@ pub(crate) async fn delete(cloud: &Arc<Cloud>, request: &Request, account: &str)
         if !cloud.state().deleted_endpoints.insert(id.to_owned()) {
             continue;
         }
-        let (account, region, id) = (account.to_owned(), request.region.clone(), id.to_owned());
+        let account = account.to_owned();
+        let region = request.region.clone();
+        let id = id.to_owned();
         cloud.later(cloud.config.timing.gateway_deletion, |cloud| async move {
             let _writing = cloud.writing.lock().await;
             let caller = Caller { account: &account, region: &region };

@@ -40,7 +40,8 @@ pub(crate) async fn run(cloud: Arc<Cloud>) {
         let mut state = cloud.state();
         for (check, passed) in results {
             let Some(group) = state.target_groups.get_mut(&check.group) else { continue };
-            let (healthy, unhealthy) = (group.healthy_threshold, group.unhealthy_threshold);
+            let healthy = group.healthy_threshold;
+            let unhealthy = group.unhealthy_threshold;
             if let Some(target) = group.targets.get_mut(&check.target) {
                 target.record_check(passed, healthy, unhealthy);
             }

@@ -138,7 +138,8 @@ fn of_groups(cloud: &Cloud, caller: Caller<'_>, request: &Request, permission: &
     let on_group = |(_, name): (&str, &str)| {
         let group = state.groups.get(&(caller.account.to_owned(), caller.region.to_owned(), name.to_owned()));
         let tags = group.iter().flat_map(|group| &group.tags).map(|(key, (value, _))| (key.clone(), value.clone())).collect();
-        let (region, account) = (caller.region, caller.account);
+        let region = caller.region;
+        let account = caller.account;
         on(permission, format!("arn:aws:autoscaling:{region}:{account}:autoScalingGroup:*:autoScalingGroupName/{name}"), &tags)
     };
     names.map(on_group).collect()

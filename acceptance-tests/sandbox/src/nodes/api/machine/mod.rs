@@ -198,7 +198,8 @@ fn read(call: &Call) -> Result<Reply, Status> {
         "/proc/net/tcp6" => Some(sockets(node)),
         "/etc/hostname" => Some(format!("{}\n", node.hostname())),
         "/etc/kubernetes/kubeconfig-kubelet" => node.config.as_ref().map(|config| {
-            let (name, server) = (config.cluster_name(), config.endpoint().unwrap_or_default());
+            let name = config.cluster_name();
+            let server = config.endpoint().unwrap_or_default();
             format!("apiVersion: v1\nkind: Config\nclusters:\n- name: {name}\n  cluster:\n    server: {server}\n")
         }),
         "/etc/os-release" => Some(format!(

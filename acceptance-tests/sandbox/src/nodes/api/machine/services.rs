@@ -96,7 +96,9 @@ fn restart_in_background(call: &Call, service: &'static str) {
         node.set_service(service, "Preparing", "Running pre state");
         node.set_health(service, Health::Unknown);
     });
-    let (runtime, id, boot) = (Arc::clone(&call.runtime), call.id.clone(), call.boot);
+    let runtime = Arc::clone(&call.runtime);
+    let id = call.id.clone();
+    let boot = call.boot;
     call.runtime.spawn(&call.id, async move {
         sleep(runtime.timing.health).await;
         runtime.state.update(|state| {

@@ -64,7 +64,8 @@ impl Outputs {
             let published = published.unwrap_or_else(|| json!({ "labels": {}, "annotations": {} }));
             let unschedulable = published["unschedulable"] == true;
             // JSON is valid YAML.
-            let (labels, annotations) = (&published["labels"], &published["annotations"]);
+            let labels = &published["labels"];
+            let annotations = &published["annotations"];
             self.add(
                 ("k8s", "NodeStatuses.kubernetes.talos.dev", "k8s.NodeStatusController"),
                 name.clone(),

@@ -29,7 +29,9 @@ impl Outputs {
         if let Some(next) = written {
             let yaml = String::from_utf8_lossy(next.bytes()).into_owned();
             let proto = MachineConfigSpec { yaml_marshalled: next.bytes().to_vec() }.encode_to_vec();
-            let (namespace, kind, id) = ("config", "MachineConfigs.config.talos.dev", "persistent".to_owned());
+            let namespace = "config";
+            let kind = "MachineConfigs.config.talos.dev";
+            let id = "persistent".to_owned();
             self.0.push(Output { namespace, kind, id, owner: "", yaml, proto, version: None });
         }
         let hostname_version = node.resources.version("network", "HostnameStatuses.net.talos.dev", "hostname").unwrap_or(1);

@@ -144,7 +144,8 @@ impl Outputs {
         let field = |name: &str| settings.get(name).map_or_else(|| "{}".to_owned(), ToString::to_string);
         let previous = || node.resources.get("controlplane", kind, &id)?.spec.map(|spec| spec.yaml_spec);
         let merged = config.merged_arguments(component).map(|arguments| {
-            let (image, arguments) = (config.component_image(component), serde_json::Value::from_iter(arguments));
+            let image = config.component_image(component);
+            let arguments = serde_json::Value::from_iter(arguments);
             format!(
                 "image: {image}\n{rest}args: {arguments}\nenvironmentVariables: {}\nresources: {}\n",
                 field("env"),

@@ -105,7 +105,8 @@ impl Outputs {
         self.extensions(node);
         for service in &node.services {
             let running = service.state == "Running";
-            let (healthy, unknown) = (service.health == Health::Healthy, service.health == Health::Unknown);
+            let healthy = service.health == Health::Healthy;
+            let unknown = service.health == Health::Unknown;
             self.add(
                 ("runtime", "Services.v1alpha1.talos.dev", "v1alpha1.ServiceController"),
                 service.id,

@@ -8,7 +8,8 @@ use crate::field_path::parse_path;
 pub(super) fn find_conflicts<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let mut active: BTreeMap<&str, Vec<Subject<'c>>> = BTreeMap::new();
     for subject in checker.subjects() {
-        let (object, data) = (subject.object, &subject.object.0["data"]);
+        let object = subject.object;
+        let data = &subject.object.0["data"];
         let is_settings =
             object.is("", "ConfigMap") && (object.namespace(), object.name()) == ("flux-system", "cluster-settings");
         if let Some(environment) = data["ENVIRONMENT"].as_str().filter(|_| is_settings && data["DATABASE_ROLE"] == "active") {

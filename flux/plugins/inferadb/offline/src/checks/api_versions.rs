@@ -100,7 +100,8 @@ const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
 pub(super) fn find_old<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
     let report = |subject: Subject<'c>| {
-        let (object, cluster) = (subject.object, subject.cluster);
+        let object = subject.object;
+        let cluster = subject.cluster;
         let (removal, replacement) = old_version(object)?;
         let is_removed = is_removed(checker, cluster, object);
         let state = match removal {

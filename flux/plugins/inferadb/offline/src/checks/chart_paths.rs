@@ -10,7 +10,8 @@ use crate::tree::join_secure;
 const RULE: &str = "chart-path";
 
 pub(super) fn find_missing<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
-    let (context, artifacts) = (checker.context, Artifacts::default());
+    let context = checker.context;
+    let artifacts = Artifacts::default();
     let mut violations = Vec::new();
     for subject in checker.subjects().filter(|subject| subject.object.is_helm_release()) {
         let Subject { cluster, object, .. } = subject;

@@ -30,7 +30,8 @@ pub(super) fn find_stale<'c>(checker: &Checker<'c>) -> Vec<Violation<'c>> {
 }
 
 fn problems(environment: &Environment) -> Result<Vec<(Location, String)>, EnvironmentError> {
-    let (name, source) = (environment.name(), environment.file());
+    let name = environment.name();
+    let source = environment.file();
     if environment.partial_values()?.is_none() {
         let message = format!("this file was generated from `{source}`, which does not exist. Restore it, or delete this file.");
         return Ok(environment.generated_variables().map(|file| (Location { file, line: 1 }, message)).into_iter().collect());

@@ -38,7 +38,8 @@ pub(super) fn is_controllers(path: &str) -> bool {
 
 /// Whether a Kustomization is the one that `flux bootstrap` creates. It has the name of its namespace.
 pub(super) fn is_root(kustomization: &Object, file: &str) -> bool {
-    let (name, namespace) = (kustomization.name(), kustomization.namespace());
+    let name = kustomization.name();
+    let namespace = kustomization.namespace();
     name == FLUX_SYSTEM && ["", FLUX_SYSTEM].contains(&namespace) || name == namespace && file.ends_with(BOOTSTRAP_FILES[0])
 }
 

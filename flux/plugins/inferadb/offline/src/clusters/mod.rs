@@ -92,7 +92,8 @@ impl UnbuiltCluster {
     pub(crate) fn error(&self) -> Option<Error> {
         let Definition::WrongPath { path: synced } = &self.definition else { return None };
         let Location { file: path, line } = self.location.clone();
-        let (synced, folder) = (synced.clone(), self.folder.clone());
+        let synced = synced.clone();
+        let folder = self.folder.clone();
         Some(if join_secure(&synced) == folder {
             Error::NoSyncedFolder { path, line, synced }
         } else {

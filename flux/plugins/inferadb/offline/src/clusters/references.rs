@@ -135,7 +135,8 @@ impl References {
         let mut top = BTreeSet::new();
         for kustomization in &self.kustomizations {
             let file = &kustomization.location.file;
-            let (mut pending, mut seen) = (vec![(parent_of(file), file.as_str())], BTreeSet::new());
+            let mut pending = vec![(parent_of(file), file.as_str())];
+            let mut seen = BTreeSet::new();
             while let Some((folder, path)) = pending.pop() {
                 if !seen.insert(folder) {
                     continue;

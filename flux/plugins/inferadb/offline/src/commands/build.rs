@@ -94,7 +94,8 @@ fn cluster_yaml(cluster: &Cluster, documents: &[Vec<String>]) -> String {
 }
 
 fn cluster_json(cluster: &Cluster) -> Value {
-    let (mut kustomizations, mut resource_sets) = (Vec::new(), Vec::new());
+    let mut kustomizations = Vec::new();
+    let mut resource_sets = Vec::new();
     for kustomization in active_kustomizations(cluster) {
         let mut value = applier_json(kustomization);
         let releases: Vec<Value> = active_releases(cluster, kustomization).map(applier_json).collect();

@@ -173,7 +173,8 @@ fn check_coverage(args: &RenderArgs, tree: &Tree, clusters: &[Cluster]) -> Vec<C
     let chosen = &args.repository.cluster_folders;
     let who = if chosen.is_empty() { "no cluster" } else { "no cluster in `--clusters`" };
     let check = |one: &Unreached| {
-        let (name, location) = (namespaced_name(&one.object), &one.location);
+        let name = namespaced_name(&one.object);
+        let location = &one.location;
         let files = one.files(tree).len();
         let description = format!(
             "{who} includes Kustomization {name} ({}:{}), so up to {files} files are not checked",

@@ -30,7 +30,9 @@ pub(super) fn run(args: &SchemasArgs) -> Result<Status> {
     let pins: BTreeSet<Pin> = clusters.iter().flat_map(|cluster| pins_of(cluster, &settings)).collect();
     let is_built = report_gaps(&clusters);
 
-    let (mut templated, mut unreachable, mut failed) = (BTreeMap::new(), 0, 0);
+    let mut templated = BTreeMap::new();
+    let mut unreachable = 0;
+    let mut failed = 0;
     for pin in &pins {
         match download(&client, &folder, pin) {
             Ok(crds) => templated.extend(crds.map(|crds| (pin, crds))),
@@ -71,7 +73,8 @@ fn mirrors(args: &SchemasArgs) -> Vec<String> {
 /// Reports what may have schemas that are not downloaded. Returns whether all Kustomizations were built.
 fn report_gaps(clusters: &[Cluster]) -> bool {
     print_skipped(clusters);
-    let (mut failures, mut unpinned) = (BTreeSet::new(), BTreeSet::new());
+    let mut failures = BTreeSet::new();
+    let mut unpinned = BTreeSet::new();
     for cluster in clusters {
         failures.extend(cluster.kustomizations.iter().filter(|one| !one.is_skipped()).filter_map(Applier::failure));
         for release in cluster.kustomizations.iter().flat_map(Applier::objects).filter(|object| object.is_helm_release()) {

@@ -78,7 +78,8 @@ impl Definitions {
 
     /// Returns the definition of an object's kind. Those in the cluster take precedence over files.
     pub(crate) fn find(&self, in_cluster: &[&Object], object: &Object) -> Result<Option<Definition>> {
-        let (group, kind) = (object.group(), object.kind());
+        let group = object.group();
+        let kind = object.kind();
         let defines = |document: &Value| {
             is_definition(document) && document["spec"]["group"] == group && document["spec"]["names"]["kind"] == kind
         };

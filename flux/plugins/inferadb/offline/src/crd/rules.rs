@@ -58,7 +58,8 @@ fn evaluate_all(objects: &[(&Schema, &Json)], old: Option<&Json>) -> Vec<Evaluat
     }
     let groups: Vec<Vec<usize>> = groups.into_values().collect();
     let threads = std::thread::available_parallelism().map_or(2, usize::from).min(groups.len()).min(MAX_THREADS);
-    let (next, budget) = (AtomicUsize::new(0), AtomicU64::new(cost::TOTAL_LIMIT));
+    let next = AtomicUsize::new(0);
+    let budget = AtomicU64::new(cost::TOTAL_LIMIT);
     let mut evaluations: Vec<Option<Evaluation>> = objects.iter().map(|_| None).collect();
     std::thread::scope(|scope| {
         let work = || {

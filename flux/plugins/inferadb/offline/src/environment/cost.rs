@@ -55,7 +55,8 @@ impl Estimate {
         for (name, facts) in prices.0["instance_types"].as_object().into_iter().flatten() {
             let has_type = |pool: &&Pool| prices.instance_type(&pool.machine_type).is_some_and(|(actual, _)| actual == name);
             let is_hourly = facts["month"].is_null();
-            let (price, pools) = (number(&facts[if is_hourly { "hour" } else { "month" }]), || pools.iter().filter(has_type));
+            let price = number(&facts[if is_hourly { "hour" } else { "month" }]);
+            let pools = || pools.iter().filter(has_type);
             self.add(format!("`{name}`"), price, is_hourly, pools().map(|pool| pool.on_demand[0]).sum());
             let spot_price = price * number(&prices.0["spot_share"]);
             self.add(format!("`{name}`, Spot"), spot_price, is_hourly, pools().map(|pool| pool.spot[0]).sum());
@@ -191,7 +192,8 @@ impl Environment {
 
     /// Returns what the backup of `data` GB uses once the first snapshots expire. Each snapshot is a full copy.
     pub fn backups(&self, prices: &Prices, data: f64) -> Backups {
-        let (backup, settings) = (self.variable("backup"), self.variable("settings"));
+        let backup = self.variable("backup");
+        let settings = self.variable("settings");
         let period = number(&settings["FDB_BACKUP_SNAPSHOT_SECONDS"]);
         if backup.is_null() || period <= 0.0 {
             return Backups::default();
@@ -255,7 +257,9 @@ impl Environment {
 
     /// Returns what the cloud of a region bills besides its instances.
     fn rows_of_region(&self, values: &Values, cloud: &str, usage: &dyn Fn(&str) -> f64) -> Result<Vec<Row>> {
-        let (pools, volumes, gateways) = (self.pools(values, cloud), self.volumes(values)?, self.nat_gateways());
+        let pools = self.pools(values, cloud);
+        let volumes = self.volumes(values)?;
+        let gateways = self.nat_gateways();
         let instances: f64 = pools.iter().map(Pool::size).sum();
         let disks: f64 = pools.iter().map(|pool| pool.size() * pool.disk_size).sum();
         let has_public_endpoint = values.has_public_endpoint() || self.variable("public_endpoint") == true;

@@ -167,13 +167,15 @@ impl Environment {
         if let (Some(region), Some(cluster), true) =
             (current["REGION"].as_str(), current["CLUSTER_NAME"].as_str(), self.can_span_clouds())
         {
-            let (placement, nodes) = (self.placement(region)?, self.size(values).database_nodes);
+            let placement = self.placement(region)?;
+            let nodes = self.size(values).database_nodes;
             settings.push(("FDB_NODES", nodes.map(|nodes| nodes.to_string())));
             settings.push(("FDB_NODES_AVAILABLE", nodes.map(|nodes| (nodes - 1.0).to_string())));
             settings
                 .extend(self.cloud_settings(values, region, cluster, &placement)?.into_iter().map(|(key, it)| (key, Some(it))));
             if let Some(prefix) = bucket_prefix(values).filter(|_| self.variable("backup").is_object()) {
-                let (folder, aws_region) = (format!("{}-{region}", self.name), placement.aws_region);
+                let folder = format!("{}-{region}", self.name);
+                let aws_region = placement.aws_region;
                 let bucket = format!("{prefix}-{folder}-fdb-backup");
                 let url = format!(
                     "blobstore://@s3.{aws_region}.amazonaws.com/{folder}?bucket={bucket}&region={aws_region}&secure_connection=1"

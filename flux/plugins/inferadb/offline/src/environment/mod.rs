@@ -109,7 +109,8 @@ impl Environment {
 
     /// Returns the user's values. Fails if one is missing.
     pub fn values(&self) -> Result<Values, EnvironmentError> {
-        let (name, file) = (&self.name, self.file());
+        let name = &self.name;
+        let file = self.file();
         let values = Values::read(self)?
             .ok_or_else(|| Error::Usage(format!("`{file}` does not exist. Run `flux inferadb init {name}` to create it.")))?;
         values.check_complete(self)?;

@@ -26,7 +26,8 @@ impl Environment {
 
     /// Returns the files that make a region the active one, and all others standbys.
     pub fn with_active_region(&self, region: &str) -> Result<Vec<GeneratedFile>, EnvironmentError> {
-        let (address, mut files) = (self.dns_address(region)?, Vec::new());
+        let address = self.dns_address(region)?;
+        let mut files = Vec::new();
         for (folder, settings) in self.clusters()? {
             let role = if settings["REGION"] == region { "active" } else { "standby" };
             let changes = [("/data/DATABASE_ROLE", role), ("/data/ACTIVE_REGION_DNS", &address)];

@@ -281,7 +281,8 @@ impl Values {
 
     /// Fails if the values are not enough to create the environment.
     pub fn check_complete(&self, environment: &Environment) -> Result<(), EnvironmentError> {
-        let (name, file) = (environment.name(), environment.file());
+        let name = environment.name();
+        let file = environment.file();
         let problem = if let Some(setting) = self.missing(environment).first() {
             format!("`{}` is missing. Run `flux inferadb init {name}` to set it.", setting.key)
         } else if self.get("tailscale") == false && self.get("admin_cidrs").is_null() {

@@ -36,7 +36,8 @@ pub(super) fn read(tree: &Tree, path: &str) -> Result<Map<String, Json>> {
 
 /// Returns a `.tfvars` file in which one variable is set. Everything else stays as it is.
 pub(super) fn with_string(tree: &Tree, path: &str, name: &str, value: &str) -> Result<String> {
-    let (mut text, value) = (tree.text(path)?, Json::from(value).to_string());
+    let mut text = tree.text(path)?;
+    let value = Json::from(value).to_string();
     match parse(tree, path)?.get_attribute(name).and_then(|attribute| attribute.value.span()) {
         Some(span) => text.replace_range(span, &value),
         None => text = format!("{}\n\n{name} = {value}\n", text.trim_end()),

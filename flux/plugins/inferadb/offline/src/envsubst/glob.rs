@@ -25,7 +25,8 @@ impl Glob {
 
     fn matches(&self, text: &[u8]) -> bool {
         let Some(tokens) = &self.0 else { return false };
-        let (mut token, mut at) = (0, 0);
+        let mut token = 0;
+        let mut at = 0;
         // Where to continue if the tokens after the last star do not match.
         let mut star: Option<(usize, usize)> = None;
         loop {

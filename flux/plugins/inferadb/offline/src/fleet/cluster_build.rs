@@ -318,7 +318,8 @@ impl ClusterBuild {
             Some(existing) => {
                 let first = existing.parent.clone().unwrap_or_default();
                 if first != parent {
-                    let (kind, name) = (object.kind().to_owned(), namespaced_name(&object));
+                    let kind = object.kind().to_owned();
+                    let name = namespaced_name(&object);
                     existing.stage = Stage::Done(Err(Error::TwoParents { kind, name, first, second: parent.to_owned() }));
                 }
             }
@@ -357,7 +358,8 @@ impl ClusterBuild {
 fn sort_by_dependencies(mut unsorted: Vec<Applier>) -> Vec<Applier> {
     unsorted.sort_by_key(Applier::id);
     let all: BTreeSet<String> = unsorted.iter().map(Applier::id).collect();
-    let (mut done, mut sorted) = (BTreeSet::new(), Vec::with_capacity(unsorted.len()));
+    let mut done = BTreeSet::new();
+    let mut sorted = Vec::with_capacity(unsorted.len());
     while !unsorted.is_empty() {
         let is_next = |applier: &Applier| {
             let mut predecessors = applier.parent.iter().cloned().chain(applier.depends_on());

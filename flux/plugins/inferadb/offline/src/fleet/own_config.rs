@@ -22,7 +22,8 @@ pub(super) fn add(
     unset: UnsetVariables,
     external: &ExternalValues,
 ) -> Option<ConfigStore> {
-    let (spec, namespace) = (&kustomization.0["spec"], kustomization.namespace());
+    let spec = &kustomization.0["spec"];
+    let namespace = kustomization.namespace();
     let is_own = |object: &Object| {
         object.api_version() == "v1" && object.namespace() == namespace && {
             let mut missing = variables::references(spec).filter(|one| config.data(one.kind, namespace, one.name).is_none());

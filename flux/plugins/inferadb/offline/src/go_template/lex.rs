@@ -42,7 +42,9 @@ pub(super) enum Kind {
 
 /// Splits a template. Trim markers (`<<-` and `->>`) remove white space from the texts next to them.
 pub(super) fn split(template: &str) -> Result<Vec<Segment>> {
-    let (mut segments, mut rest, mut trims_next) = (Vec::new(), template, false);
+    let mut segments = Vec::new();
+    let mut rest = template;
+    let mut trims_next = false;
     loop {
         let (text, action) = rest.split_once(LEFT).map_or((rest, None), |(text, action)| (text, Some(action)));
         let text = if trims_next { text.trim_start_matches(SPACE) } else { text };

@@ -218,7 +218,9 @@ fn renders_templates_like_go() {
     let requests: Vec<Json> = templates.iter().map(|template| json!({"template": template, "inputs": inputs()})).collect();
     let answers = test_support::oracle::ask("flux-oracle", &requests);
     let inputs = Value::from_json(&inputs());
-    let (mut equal, mut unsupported, mut different) = (0, 0, Vec::new());
+    let mut equal = 0;
+    let mut unsupported = 0;
+    let mut different = Vec::new();
     for (index, (template, theirs)) in templates.iter().zip(&answers).enumerate() {
         match (Template::parse(template).and_then(|parsed| parsed.render(&inputs)), &theirs["text"]) {
             (Ok(ours), Json::String(theirs)) if ours == *theirs => equal += 1,

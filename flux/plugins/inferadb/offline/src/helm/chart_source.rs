@@ -109,7 +109,8 @@ fn definition<'c>(cluster: &'c Cluster, release: &'c Object) -> std::result::Res
     }
     let reference = &spec["chartRef"];
     let namespace = reference["namespace"].as_str().unwrap_or(release.namespace());
-    let (kind, name) = (reference["kind"].as_str().unwrap_or_default(), reference["name"].as_str().unwrap_or_default());
+    let kind = reference["kind"].as_str().unwrap_or_default();
+    let name = reference["name"].as_str().unwrap_or_default();
     let object = cluster
         .kustomizations
         .iter()

@@ -176,7 +176,9 @@ fn kustomize(text: &str, step: &Value, renderer: &Renderer) -> Result<Rendered> 
 
 /// Splits the output of `helm template`. A comment before each document contains the file that it comes from.
 fn parse(output: &str) -> Result<Vec<Document>> {
-    let (mut documents, mut text, mut is_crd) = (Vec::new(), String::new(), false);
+    let mut documents = Vec::new();
+    let mut text = String::new();
+    let mut is_crd = false;
     let finish = |text: &mut String, is_crd: bool, documents: &mut Vec<Document>| -> Result<()> {
         let text = std::mem::take(text);
         let node = yaml::parse_one(&text).map_err(|error| Error::Helm(format!("the output is not valid YAML: {error}")))?;

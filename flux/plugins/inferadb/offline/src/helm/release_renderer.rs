@@ -68,7 +68,8 @@ impl ReleaseRenderer {
     /// Renders the releases of built clusters, and adds the results to `Cluster::releases`.
     pub(crate) fn render(&self, clusters: &mut [Cluster], input: &Input<'_>) {
         let artifacts = Artifacts::default();
-        let (mut finished, mut ready) = (Vec::new(), Vec::new());
+        let mut finished = Vec::new();
+        let mut ready = Vec::new();
         for (position, job) in jobs(clusters).into_iter().enumerate() {
             match chart_source::find_chart(&clusters[job.cluster], &job.object, &self.settings.charts, input, &artifacts) {
                 Ok(chart) => ready.push((position, job, chart)),

@@ -40,10 +40,12 @@ pub(crate) fn compose_values(
 ) -> Result<ComposedValues> {
     let inline = spec["values"].as_object().map_or_else(GoValue::map, map_from_json);
     let mut result = GoValue::map();
-    let (mut has_secrets, mut has_placeholders) = (false, false);
+    let mut has_secrets = false;
+    let mut has_placeholders = false;
     for reference in spec["valuesFrom"].as_array().into_iter().flatten() {
         let text = |field: &str| reference[field].as_str().filter(|text| !text.is_empty());
-        let (kind, name) = (text("kind").unwrap_or_default(), text("name").unwrap_or_default());
+        let kind = text("kind").unwrap_or_default();
+        let name = text("name").unwrap_or_default();
         let key = text("valuesKey").unwrap_or("values.yaml");
         let is_optional = reference["optional"] == true;
         let invalid = |reason: &str| Error::Values(format!("{kind} `{namespace}/{name}`, key `{key}`: {reason}"));

@@ -203,7 +203,9 @@ fn composes_values_like_flux() {
         .collect();
     let requests: Vec<Value> = cases.iter().map(|(release, objects)| json!({"release": release, "objects": objects})).collect();
     let answers = test_support::oracle::ask("flux-oracle", &requests);
-    let (mut equal, mut rejected, mut different) = (0, 0, Vec::new());
+    let mut equal = 0;
+    let mut rejected = 0;
+    let mut different = Vec::new();
     for ((release, objects), theirs) in cases.iter().zip(&answers) {
         let mut config = ConfigStore::default();
         for object in objects {

@@ -52,7 +52,8 @@ struct Subject<'i> {
 
 impl<'i> Subject<'i> {
     fn new(endpoint: &'i Endpoint, inventory: &'i Inventory) -> Self {
-        let (mut ingress, mut egress) = (Selected::default(), Selected::default());
+        let mut ingress = Selected::default();
+        let mut egress = Selected::default();
         for (side, identity) in endpoint.identities.iter().enumerate() {
             let Some(identity) = identity.as_ref().filter(|one| endpoint.is_pod() || one.labels.contains_key(INGRESS)) else {
                 continue;
@@ -86,10 +87,12 @@ pub(super) fn compare(
     let names = port_names(inventory);
     let mut groups: BTreeMap<(Effect, Vec<usize>, Ports), Vec<usize>> = BTreeMap::new();
     // What is not evaluated is only reported if it has changed, or if it applies to a connection of which one end has changed.
-    let (mut affected_ingress, mut unresolved) = (BTreeSet::new(), BTreeSet::new());
+    let mut affected_ingress = BTreeSet::new();
+    let mut unresolved = BTreeSet::new();
     for (from, source) in subjects.iter().enumerate() {
         let mut changes: BTreeMap<(Effect, Ports), Vec<usize>> = BTreeMap::new();
-        let (mut affects_cluster, mut affects_internet) = (false, false);
+        let mut affects_cluster = false;
+        let mut affects_internet = false;
         for (to, destination) in subjects.iter().enumerate() {
             let has_pod = source.endpoint.is_pod() || destination.endpoint.is_pod();
             if !has_pod || !(source.has_new_egress || destination.has_new_ingress) {
@@ -181,7 +184,8 @@ fn allowed(
     is_match: impl Fn(&Peer) -> bool,
     resolve: impl Fn(&Port) -> Option<Range<u64>>,
 ) -> Ports {
-    let (mut allowed, mut denied) = (Vec::new(), Vec::new());
+    let mut allowed = Vec::new();
+    let mut denied = Vec::new();
     for rule in selected.iter().flat_map(|rules| &rules.rules).filter(|rule| rule.peers.iter().any(&is_match)) {
         let ports = if rule.is_deny { &mut denied } else { &mut allowed };
         ports.extend(rule.ports.iter().filter_map(&resolve));

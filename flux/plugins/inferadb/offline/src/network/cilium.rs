@@ -42,7 +42,8 @@ pub(super) fn parse(policy: &Value, namespace: &str) -> Result<Vec<Spec>, Proble
 }
 
 fn parse_spec(spec: &Value, namespace: &str) -> Result<Spec, Problem> {
-    let (ingress, egress) = (parse_rules(spec, &INGRESS_FIELDS, namespace)?, parse_rules(spec, &EGRESS_FIELDS, namespace)?);
+    let ingress = parse_rules(spec, &INGRESS_FIELDS, namespace)?;
+    let egress = parse_rules(spec, &EGRESS_FIELDS, namespace)?;
     if ingress.rules.is_empty() && egress.rules.is_empty() {
         return Err(Problem::Invalid("it has no rules"));
     }
@@ -63,7 +64,8 @@ fn parse_rules(spec: &Value, fields: &Fields, namespace: &str) -> Result<Rules, 
     let mut rules = Rules::default();
     for (key, is_deny) in [(fields.allow, false), (fields.deny, true)] {
         for rule in objects(&spec[key])? {
-            let (peers, ports) = (parse_peers(rule, fields, namespace, &mut rules)?, parse_ports(rule, &mut rules)?);
+            let peers = parse_peers(rule, fields, namespace, &mut rules)?;
+            let ports = parse_ports(rule, &mut rules)?;
             // Unlike in a NetworkPolicy, an empty rule matches nothing.
             let peers = peers.unwrap_or_else(|| if ports.is_some() { vec![Peer::All] } else { Vec::new() });
             rules.rules.push(Rule { is_deny, peers, ports: ports.unwrap_or_else(Port::all) });
@@ -134,7 +136,8 @@ fn parse_entity(entity: &Value) -> Result<Peer, Problem> {
 
 /// Returns `None` if the rule does not restrict ports.
 fn parse_ports(rule: &Value, rules: &mut Rules) -> Result<Option<Vec<Port>>, Problem> {
-    let (groups, has_icmp) = (objects(&rule["toPorts"])?, !items(&rule["icmps"])?.is_empty());
+    let groups = objects(&rule["toPorts"])?;
+    let has_icmp = !items(&rule["icmps"])?.is_empty();
     if has_icmp && !groups.is_empty() {
         return Err(Problem::Invalid("a rule combines icmps and toPorts"));
     }

@@ -37,11 +37,13 @@ impl Inventory {
     pub(super) fn new(objects: &[Versions<'_>], new_namespaces: &BTreeSet<&str>, notes: &mut Notes) -> Self {
         let mut inventory = Inventory::default();
         for object in objects {
-            let (id, [before, after]) = (object.id, object.values());
+            let id = object.id;
+            let [before, after] = object.values();
             let Some(newest) = after.or(before) else { continue };
             let is_masked = |key: &str| [before, after].iter().flatten().any(|value| has_secret(&value["metadata"][key]));
             let visible = |key: &str, text: &str| if is_masked(key) { MASK.to_owned() } else { text.to_owned() };
-            let (namespace, name) = (visible("namespace", &id.namespace), visible("name", &id.name));
+            let namespace = visible("namespace", &id.namespace);
+            let name = visible("name", &id.name);
             let title =
                 format!("{} {}", id.kind, if namespace.is_empty() { name.clone() } else { format!("{namespace}/{name}") });
             let is_namespace = id.group.is_empty() && id.kind == "Namespace";

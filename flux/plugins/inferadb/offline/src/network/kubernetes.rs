@@ -25,7 +25,8 @@ fn parse_rules(list: &Value, peers_key: &str, namespace: &str) -> Result<Rules, 
     // Cilium enforces rules even if `policyTypes` does not have their direction.
     let mut rules = Rules { denies_by_default: !list.is_empty(), ..Rules::default() };
     for rule in list {
-        let (peers, ports) = (objects(&rule[peers_key])?, objects(&rule["ports"])?);
+        let peers = objects(&rule[peers_key])?;
+        let ports = objects(&rule["ports"])?;
         let mut parsed = Rule {
             is_deny: false,
             peers: if peers.is_empty() { vec![Peer::All] } else { Vec::new() },

@@ -128,7 +128,8 @@ fn find_changes(inventory: &Inventory, detail: Detail, notes: &mut Notes) -> Res
             ports: group.ports.clone(),
         }));
         if let Some(next) = groups.get(MAX_LINES) {
-            let (label, count) = (next.effect.label(), groups.len());
+            let label = next.effect.label();
+            let count = groups.len();
             notes.add(format!("{MAX_LINES} of {count} \"{label}\" lines are shown. To see all, pass --connections"));
         }
     }

@@ -104,7 +104,8 @@ impl Ports {
     pub(super) fn may_overlap(&self, other: &Ports) -> bool {
         let is_name = |&(start, end): &(u64, u64)| start % PROTOCOL_SIZE >= FIRST_NAME && start % 2 == 0 && end == start + 1;
         let is_number = |&(start, _): &(u64, u64)| start % PROTOCOL_SIZE < FIRST_NAME;
-        let (own, others) = (self.without(other).0, other.without(self).0);
+        let own = self.without(other).0;
+        let others = other.without(self).0;
         (own.iter().any(is_name) && others.iter().any(is_number)) || (others.iter().any(is_name) && own.iter().any(is_number))
     }
 
@@ -121,7 +122,8 @@ impl Ports {
         }
         let parts = Protocol::ALL.into_iter().filter_map(|protocol| {
             let all = Ports::of(&[protocol]);
-            let (own, missing) = (all.intersection(self), all.without(self));
+            let own = all.intersection(self);
+            let missing = all.without(self);
             let list = match (missing.is_empty(), is_open_ended(protocol)) {
                 (true, _) => "any".to_owned(),
                 (false, true) => format!("any except {}", missing.list(names)),
@@ -134,7 +136,8 @@ impl Ports {
 
     fn list(&self, names: &[&str]) -> String {
         let items = self.0.iter().map(|(start, end)| {
-            let (first, last) = (start % PROTOCOL_SIZE, (end - 1) % PROTOCOL_SIZE);
+            let first = start % PROTOCOL_SIZE;
+            let last = (end - 1) % PROTOCOL_SIZE;
             let name = first.checked_sub(FIRST_NAME).and_then(|position| names.get(usize::try_from(position / 2).ok()?));
             match name {
                 Some(name) => (*name).to_owned(),
@@ -164,7 +167,8 @@ mod tests {
 
     #[test]
     fn a_name_may_be_any_number() {
-        let (name, number) = (Ports::new(vec![Tcp.named(0)]), Ports::new(vec![Tcp.numbers(80, 80)]));
+        let name = Ports::new(vec![Tcp.named(0)]);
+        let number = Ports::new(vec![Tcp.numbers(80, 80)]);
         assert!(name.may_overlap(&number) && number.may_overlap(&name));
         assert!(!name.may_overlap(&name) && !name.may_overlap(&Ports::all()) && !name.may_overlap(&Ports::default()));
     }

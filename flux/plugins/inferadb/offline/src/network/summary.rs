@@ -75,7 +75,9 @@ fn entities<'e>(endpoints: &[Marked<'e>]) -> Vec<&'e str> {
 
 /// Names the members, or the pods that are missing if these are fewer.
 fn describe_pods(pods: &[Marked<'_>]) -> String {
-    let (mut members, mut missing, mut has_rest) = (Vec::new(), Vec::new(), false);
+    let mut members = Vec::new();
+    let mut missing = Vec::new();
+    let mut has_rest = false;
     for namespace in pods.chunk_by(|(one, _), _| !matches!(one.kind, Kind::Pods { is_rest: true, .. })) {
         // The other pods are the last endpoint of a namespace.
         let Some(&(Endpoint { kind: Kind::Pods { namespace: title, .. }, .. }, includes_rest)) = namespace.last() else {
@@ -84,7 +86,8 @@ fn describe_pods(pods: &[Marked<'_>]) -> String {
         let names = |wanted: bool| -> Vec<String> {
             namespace.iter().filter(|(_, is_member)| *is_member == wanted).map(|(endpoint, _)| endpoint.name.clone()).collect()
         };
-        let (inside, outside) = (names(true), names(false));
+        let inside = names(true);
+        let outside = names(false);
         if includes_rest && outside.len() < inside.len() {
             members.push(except(&format!("all pods in {title}"), &outside));
         } else {

@@ -40,7 +40,8 @@ pub(super) struct Workload {
 impl Workload {
     pub(super) fn parse(object: &Value) -> Option<Self> {
         let template = pod_template(object)?;
-        let (own_labels, spec) = (&template["metadata"]["labels"], &template["spec"]);
+        let own_labels = &template["metadata"]["labels"];
+        let spec = &template["spec"];
         let mut labels: Labels = strings(own_labels).filter(|(key, _)| !key.starts_with("io.cilium.k8s")).collect();
         let account =
             ["serviceAccountName", "serviceAccount"].iter().find_map(|key| spec[*key].as_str().filter(|name| !name.is_empty()));

@@ -81,7 +81,8 @@ pub(super) fn locate(tree: &Tree, files: &[String], missing: &[(String, String)]
 /// Returns the error for a reference in the file at `path` to something that the source lacks.
 pub(super) fn missing_file(tree: &Tree, path: &str, line: usize, reference: &str) -> Error {
     let is_ignored = join(parent_of(path), reference).is_some_and(|target| tree.ignores(&target));
-    let (path, reference) = (path.to_owned(), reference.to_owned());
+    let path = path.to_owned();
+    let reference = reference.to_owned();
     if is_ignored { Error::IgnoredFile { path, line, reference } } else { Error::NoFile { path, line, reference } }
 }
 

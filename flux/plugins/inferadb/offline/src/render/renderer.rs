@@ -215,7 +215,9 @@ impl Renderer {
             Ok((scratch, output))
         })?;
         let documents = Arc::new(document::parse(&output)?);
-        let (cache, key, cached) = (self.cache.clone(), key.to_owned(), Arc::clone(&documents));
+        let cache = self.cache.clone();
+        let key = key.to_owned();
+        let cached = Arc::clone(&documents);
         self.background.run(move || {
             cache.put(&key, &document::to_cache(&cached, output));
             drop(scratch);

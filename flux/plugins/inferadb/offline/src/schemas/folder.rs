@@ -141,7 +141,8 @@ impl SchemaFolder {
         if read(&target).is_ok_and(|existing| existing == *files) {
             return Ok(());
         }
-        let (staged, previous) = (self.stage(files)?, self.stage(&Files::new())?);
+        let staged = self.stage(files)?;
+        let previous = self.stage(&Files::new())?;
         let _ = fs::rename(&target, previous.path());
         let moved = target.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::rename(staged.path(), &target));
         moved.map_err(|source| Error::Write { path: target, source })

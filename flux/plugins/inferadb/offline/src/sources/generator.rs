@@ -79,7 +79,8 @@ pub(super) fn inputs(generator: &Object, name: &str, aliases: &Aliases) -> Vec<S
 
 /// Matches a folder with a pattern such as `apps/{app}`. Returns the captured names.
 fn capture<'p>(pattern: &'p str, folder: &str) -> Option<BTreeMap<&'p str, String>> {
-    let (parts, names): (Vec<&str>, Vec<&str>) = (pattern.split('/').collect(), folder.split('/').collect());
+    let parts: Vec<&str> = pattern.split('/').collect();
+    let names: Vec<&str> = folder.split('/').collect();
     let mut captures = BTreeMap::new();
     for (part, name) in parts.iter().zip(&names) {
         match part.split_once('{').and_then(|(before, rest)| Some((before, rest.split_once('}')?))) {
@@ -232,7 +233,8 @@ fn matches(tree: &Tree, pattern: &str) -> BTreeSet<String> {
 
 /// Matches a path with a pattern in which `**` matches any number of parts.
 fn matches_path(pattern: &str, path: &str) -> bool {
-    let (parts, names): (Vec<&str>, Vec<&str>) = (pattern.split('/').collect(), path.split('/').collect());
+    let parts: Vec<&str> = pattern.split('/').collect();
+    let names: Vec<&str> = path.split('/').collect();
     // Whether the parts so far match the first names, by the number of names.
     let mut matched: Vec<bool> = (0..=names.len()).map(|length| length == 0).collect();
     for part in parts {

@@ -242,7 +242,8 @@ impl Sources {
 
     /// Returns the root's source, if it has another URL or revision than it had `before`.
     pub(crate) fn redirected_root(&self, before: &Sources) -> Option<&str> {
-        let (new, old) = (self.specs.get(&self.root_source)?, before.specs.get(&before.root_source)?);
+        let new = self.specs.get(&self.root_source)?;
+        let old = before.specs.get(&before.root_source)?;
         let is_same = is_same_url(new["url"].as_str().unwrap_or_default(), old["url"].as_str().unwrap_or_default())
             && revision(&new["ref"]) == revision(&old["ref"])
             && ["endpoint", "bucketName", "prefix"].iter().all(|field| new[field] == old[field]);

@@ -64,7 +64,8 @@ struct Remainder {
 
 pub(crate) async fn run(args: &DestroyArgs) -> Result<Status> {
     let deployment = Deployment::open(args.repository.root()?, &args.environment).await?;
-    let (name, clusters) = (deployment.name(), deployment.clusters()?);
+    let name = deployment.name();
+    let clusters = deployment.clusters()?;
     let first = clusters.first().ok_or_else(|| Error::new(format!("{name} has no regions")))?;
     let step = Step::start(format!("Planning the deletion of {name}"));
     deployment.check_credentials(first).await?;
@@ -109,7 +110,8 @@ fn explain_protection(deployment: &Deployment, error: Error) -> Error {
     if !error.problem().contains("deletion_protection") {
         return error;
     }
-    let (name, folder) = (deployment.name(), deployment.environment.terraform_folder());
+    let name = deployment.name();
+    let folder = deployment.environment.terraform_folder();
     Error::new(format!("{name} is protected from deletion")).next(format!(
         "Nothing was deleted. Set `deletion_protection = false` in `{folder}/terraform.tfvars`, push it, and run \
          `flux inferadb bootstrap {name} --only infrastructure`."
@@ -161,7 +163,8 @@ async fn allow_deleting_data(
 }
 
 async fn remaining(deployment: &Deployment, account: &Account) -> Result<Vec<Remainder>> {
-    let (environment, name) = (&deployment.environment, deployment.name());
+    let environment = &deployment.environment;
+    let name = deployment.name();
     let mut remaining: Vec<Remainder> = Vec::new();
     for cluster in deployment.fleet.environment(name)? {
         for resource in deployment.account(cluster).await?.resources {

@@ -75,7 +75,8 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
     let environment = open_environment(&fleet, &args.environment).await?;
     let others = fleet.environment(&args.environment)?.into_iter().filter(|other| other.name != cluster.name);
     let (target, others) = tokio::join!(Region::connect(cluster), join_all(others.map(connect_if_possible)));
-    let (target, others): (Region, Vec<Region>) = (target?, others.into_iter().flatten().collect());
+    let target: Region = target?;
+    let others: Vec<Region> = others.into_iter().flatten().collect();
     let method = match (args.no_lock, args.promote) {
         (true, _) => Method::PromotionWithoutLock,
         (_, true) => Method::Promotion,
@@ -97,7 +98,8 @@ pub(crate) async fn run(args: &FailoverArgs) -> Result<Status> {
             .next("Nothing was changed. To accept that, pass `--max-loss` with a longer duration."));
     }
 
-    let (started, timeout) = (Instant::now(), args.common.timeout);
+    let started = Instant::now();
+    let timeout = args.common.timeout;
     let promotion = failover.run(timeout).await.map_err(resumable)?;
     // The region serves without the commit, so a failure of Git comes last.
     let branch = async {
@@ -154,7 +156,9 @@ impl Report for Outcome {
         }
         table.row(&["Duration", &short(Duration::from_secs(self.recovery_seconds))]);
         table.row(&["Backup", &self.backup]);
-        let (smoke, table, environment) = (self.smoke.text(), table.text(), &self.environment);
+        let smoke = self.smoke.text();
+        let table = table.text();
+        let environment = &self.environment;
         format!("\n{smoke}\n{table}\nTo be sure of a standby again, run `flux inferadb failback {environment}`.\n")
     }
 }

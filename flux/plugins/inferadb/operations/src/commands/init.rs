@@ -112,7 +112,8 @@ impl Report for Outcome {
 }
 
 pub(crate) async fn run(args: &InitArgs) -> Result<Status> {
-    let (root, name) = (args.repository.root()?, &args.environment);
+    let root = args.repository.root()?;
+    let name = &args.environment;
     let environment = Environment::open(&root, name)?;
     let previous = environment.partial_values()?;
     let mut values = previous.clone().unwrap_or_default();
@@ -168,7 +169,8 @@ impl InitArgs {
 
 /// Sets a missing value. Without a terminal, only what follows from the credentials and the checkout is filled in.
 async fn ask(root: &Path, environment: &Environment, setting: &Setting, values: &mut Values) -> Result<()> {
-    let (key, has_terminal) = (setting.key, std::io::stdin().is_terminal());
+    let key = setting.key;
+    let has_terminal = std::io::stdin().is_terminal();
     let option = format!("--{}", key.replace('_', "-"));
     let default = match key {
         "account" => account_of_credentials(root, environment.name()).await,
@@ -237,11 +239,13 @@ fn parse_tag(text: &str) -> Result<Vec<(&'static str, String)>> {
 /// Writes the lock files that do not exist yet or lack a provider, and returns their paths.
 async fn lock_providers(root: PathBuf, name: &str) -> Result<Vec<String>> {
     let deployment = Deployment::open(root, name).await?;
-    let (environment, mut written) = (&deployment.environment, Vec::new());
+    let environment = &deployment.environment;
+    let mut written = Vec::new();
     for folder in environment.account_folder().into_iter().chain([environment.terraform_folder()]) {
         let lock = format!("{folder}/.terraform.lock.hcl");
         let read = async || tokio::fs::read_to_string(deployment.fleet.root.join(&lock)).await.ok();
-        let (before, needs_google) = (read().await, folder == environment.terraform_folder() && environment.uses_cloud("gcp"));
+        let before = read().await;
+        let needs_google = folder == environment.terraform_folder() && environment.uses_cloud("gcp");
         if before.as_ref().is_none_or(|text| needs_google && !text.contains("/hashicorp/google\"")) {
             let _step = Step::start(format!("Locking the providers of {folder}"));
             deployment.terraform(deployment.fleet.root.join(&folder), "init").init(&deployment.provider, false).await?;

@@ -82,13 +82,15 @@ impl Timeline {
 
     /// Returns the first and the last time whose point is between two versions.
     pub(super) fn period(&self, first: i64, last: i64) -> Option<(Timestamp, Timestamp)> {
-        let (start, end) = (self.reaches(first)?, Timestamp(self.reaches(last.saturating_add(1))?.0.saturating_sub(1)));
+        let start = self.reaches(first)?;
+        let end = Timestamp(self.reaches(last.saturating_add(1))?.0.saturating_sub(1));
         (start <= end).then_some((start, end))
     }
 
     /// Bisects, so that the result always agrees with [`Timeline::at`].
     fn reaches(&self, version: i64) -> Option<Timestamp> {
-        let (mut low, mut high) = (self.0.first()?.time.0, i64::MAX);
+        let mut low = self.0.first()?.time.0;
+        let mut high = i64::MAX;
         while low < high {
             let middle = low.midpoint(high);
             if self.at(Timestamp(middle))?.version >= version { high = middle } else { low = middle + 1 }

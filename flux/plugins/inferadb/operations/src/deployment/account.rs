@@ -57,7 +57,8 @@ impl Account {
 
     /// Fails unless the credentials work and belong to the `expected` account. Names of clusters and secrets are the same in all.
     pub(crate) async fn check_credentials(provider: &Provider, cluster: &Cluster, expected: Option<&str>) -> Result<()> {
-        let (actual, name) = (Self::id_of_credentials(provider, cluster).await?, &cluster.environment);
+        let actual = Self::id_of_credentials(provider, cluster).await?;
+        let name = &cluster.environment;
         let Some(expected) = expected.filter(|expected| *expected != actual) else { return Ok(()) };
         Err(Error::new(format!("your credentials are for the AWS account {actual}, but {name} is in {expected}"))
             .next(format!("Select other credentials with `AWS_PROFILE`, or correct `account` in `environments/{name}.yaml`.")))

@@ -36,7 +36,8 @@ pub(crate) async fn push(deployment: &Deployment, cluster: &Cluster, url: &str, 
     }
 
     let port = std::env::var(PORT_VARIABLE).unwrap_or_else(|_| "5050".to_owned());
-    let (name, label) = (container(deployment), format!("inferadb.com/dev-registry={address},{port},{REGISTRY_VERSION}"));
+    let name = container(deployment);
+    let label = format!("inferadb.com/dev-registry={address},{port},{REGISTRY_VERSION}");
     let filters = [format!("--filter=name=^{name}$"), format!("--filter=label={label}")];
     if docker("ps").arg("--quiet").args(filters).output().await?.expose().is_empty() {
         delete(deployment).await?;
@@ -55,7 +56,8 @@ pub(crate) async fn push(deployment: &Deployment, cluster: &Cluster, url: &str, 
     let git = |command: &str| Program::git(root, command);
     let files = git("ls-files").args(["-z", "--cached", "--others", "--exclude-standard", "flux", ":!flux/observability", ":!flux/plugins", ":!*.md"]);
     for file in files.output().await?.expose().split_terminator('\0') {
-        let (source, target) = (root.join(file), artifact.path().join(file));
+        let source = root.join(file);
+        let target = artifact.path().join(file);
         if tokio::fs::symlink_metadata(&source).await.is_ok_and(|metadata| metadata.is_file()) {
             let failed = |error| Error::file("copy", &source, error);
             tokio::fs::create_dir_all(target.parent().unwrap_or(&target)).await.map_err(failed)?;

@@ -50,7 +50,8 @@ pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T>
 
 /// Reads only an environment's files, for commands that must work without Terraform.
 pub(crate) async fn open_environment(fleet: &Fleet, name: &str) -> Result<Environment> {
-    let (root, name) = (fleet.root.clone(), name.to_owned());
+    let root = fleet.root.clone();
+    let name = name.to_owned();
     blocking(move || Ok(Environment::open(&root, &name)?)).await
 }
 

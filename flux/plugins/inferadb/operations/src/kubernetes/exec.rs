@@ -64,7 +64,9 @@ impl Kubernetes {
 async fn finish(mut process: AttachedProcess, program: &str, limit: Duration) -> Result<String> {
     let too_slow = || Error::unreachable(format!("`{program}` did not finish within {}", short(limit)));
     let lost = || Error::unreachable(format!("the connection to `{program}` was lost"));
-    let (output, messages, status) = (read(process.stdout()), read(process.stderr()), process.take_status());
+    let output = read(process.stdout());
+    let messages = read(process.stderr());
+    let status = process.take_status();
     let all = async { tokio::try_join!(output, messages, async { status.ok_or(())?.await.ok_or(()) }) };
     let (output, messages, status) = timeout(limit + CONNECT_TIMEOUT, all).await.map_err(|_| too_slow())?.map_err(|()| lost())?;
     let status = serde_json::to_value(status).unwrap_or_default();

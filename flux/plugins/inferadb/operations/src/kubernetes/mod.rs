@@ -89,7 +89,8 @@ impl Kubernetes {
             items: Option<Vec<Object>>,
         }
         let path = kind.path(namespace);
-        let (mut objects, mut next) = (Vec::new(), String::new());
+        let mut objects = Vec::new();
+        let mut next = String::new();
         while let Some(body) = self.read(&format!("{path}?limit={PAGE_SIZE}&continue={next}&{query}")).await? {
             let page: Page = parse(&path, &body)?;
             objects.extend(page.items.into_iter().flatten());

@@ -81,7 +81,8 @@ impl<'a> Failback<'a> {
     }
 
     pub(crate) fn plan(&self) -> Plan {
-        let (active, standby) = (self.active.name(), self.standby.name());
+        let active = self.active.name();
+        let standby = self.standby.name();
         let mut plan = Plan { title: format!("Make {standby} a standby of {active}."), ..Plan::default() };
         if let Some(name) = &self.saved_as {
             plan.steps.push(format!("Save the data of {standby} as the backup {name}"));
@@ -94,7 +95,8 @@ impl<'a> Failback<'a> {
     }
 
     pub(crate) async fn run(&self, timeout: Duration) -> Result<()> {
-        let (standby, database) = (self.standby, self.standby.database());
+        let standby = self.standby;
+        let database = self.standby.database();
         let record = async |stage| database.set_operation(&Operation::Failback { stage, saved_as: self.saved_as.clone() }).await;
         if self.stage == Some(FailbackStage::Saving) {
             if let Some(restore) = &self.restore {
@@ -133,7 +135,9 @@ impl<'a> Failback<'a> {
     }
 
     async fn save(&self, name: &str, timeout: Duration) -> Result<()> {
-        let (database, backups, url) = (self.standby.database(), self.standby.backups(), self.bucket.url(name));
+        let database = self.standby.database();
+        let backups = self.standby.backups();
+        let url = self.bucket.url(name);
         let step = Step::start(format!("Saving the data of {}", self.standby.name()));
         let version = wait_until(&step, timeout, async || {
             match database.backup_status(TAG).await? {

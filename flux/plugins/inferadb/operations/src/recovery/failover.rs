@@ -62,7 +62,8 @@ impl<'a> Failover<'a> {
         let dns = environment.dns_address(&target.cluster.region)?;
         let mut failover = Self { target, others, method, action: Action::Finish, started: None, dns };
         target.check_flux().await?;
-        let (assignment, state) = (target.assignment().await?, target.state().await?);
+        let assignment = target.assignment().await?;
+        let state = target.state().await?;
         let replication = target.database().replication().await?;
         if assignment.role == Role::Active || !state.is_locked {
             failover.check_is_newest(state.activated).await?;
@@ -184,7 +185,8 @@ impl<'a> Failover<'a> {
 
     /// Unlocks the target, and pins the roles. Returns `None` if an earlier run has unlocked it.
     pub(crate) async fn run(&self, timeout: Duration) -> Result<Option<Promotion>> {
-        let (target, database) = (self.target, self.target.database());
+        let target = self.target;
+        let database = self.target.database();
         let promotion = match &self.action {
             Action::Finish => None,
             Action::Switch(source) => {

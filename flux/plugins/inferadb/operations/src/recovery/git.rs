@@ -37,14 +37,17 @@ impl Branch {
 
     /// Whether the branch makes a cluster the active one.
     pub(crate) async fn is_active(&self, cluster: &Cluster) -> Result<bool> {
-        let (tree, name) = (self.tree(), cluster.name.clone());
+        let tree = self.tree();
+        let name = cluster.name.clone();
         blocking(move || Ok(!Fleet::read(tree)?.cluster(&name)?.is_standby())).await
     }
 
     /// Commits and pushes the roles, unless the branch has them. If it is protected, the commit goes to another branch.
     pub(crate) async fn activate(&mut self, cluster: &Cluster) -> Result<()> {
-        let (tree, Cluster { environment, region, .. }) = (self.tree(), cluster.clone());
-        let (message, proposal) = (format!("Fail over {environment} to {region}"), format!("failover/{environment}-{region}"));
+        let tree = self.tree();
+        let Cluster { environment, region, .. } = cluster.clone();
+        let message = format!("Fail over {environment} to {region}");
+        let proposal = format!("failover/{environment}-{region}");
         let paths = blocking(move || {
             let files = Environment::open(&tree, &environment)?.with_active_region(&region)?.into_iter();
             files.filter(|file| file.stale_line.is_some()).map(|file| Ok(file.write(&tree).map(|()| file.path)?)).collect()

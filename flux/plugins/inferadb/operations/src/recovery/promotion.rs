@@ -18,7 +18,8 @@ pub(crate) struct Promotion {
 
 /// Reverses the replication, without loss.
 pub(super) async fn switch(target: &Region, source: Database<'_>, timeout: Duration) -> Result<Promotion> {
-    let (database, step) = (target.database(), Step::start(format!("Switching to {}", target.name())));
+    let database = target.database();
+    let step = Step::start(format!("Switching to {}", target.name()));
     let started = Instant::now();
     wait_until(&step, timeout.min(Link::TIMEOUT * 3), async || {
         if !database.state().await?.is_locked {
@@ -57,7 +58,8 @@ pub(super) async fn fence(target: &Region, source: Option<Database<'_>>, patienc
     let is_complete = match (database.replication().await?, source) {
         (Replication::Switched(_), _) => true,
         (Replication::Complete, Some(source)) => {
-            let (last, step) = (source.write_heartbeat().await?, Step::start("Waiting for the last commits"));
+            let last = source.write_heartbeat().await?;
+            let step = Step::start("Waiting for the last commits");
             wait_until(&step, patience, async || target.has_commits_until(last).await).await.is_ok()
         }
         _ => false,
@@ -67,7 +69,8 @@ pub(super) async fn fence(target: &Region, source: Option<Database<'_>>, patienc
 
 /// Ends the replication without the old database. This cannot be undone.
 pub(super) async fn promote(target: &Region) -> Result<()> {
-    let (database, step) = (target.database(), Step::start(format!("Promoting {}", target.name())));
+    let database = target.database();
+    let step = Step::start(format!("Promoting {}", target.name()));
     if let Replication::Switched(version) = database.replication().await? {
         database.advance_past(version).await?;
     }

@@ -73,7 +73,8 @@ impl Region {
         if !source.feeds_a_standby().await? {
             return Ok(false);
         }
-        let (time, deadline) = (source.now().await?, Instant::now() + HEARTBEAT_TIMEOUT);
+        let time = source.now().await?;
+        let deadline = Instant::now() + HEARTBEAT_TIMEOUT;
         wait_until(step, HEARTBEAT_TIMEOUT * 2, async || {
             Ok(match self.has_commits_until(time).await? {
                 Poll::Done(()) => Poll::Done(true),

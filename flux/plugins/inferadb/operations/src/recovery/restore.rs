@@ -43,7 +43,8 @@ impl<'a> Restore<'a> {
             && progress.stage == RestoreStage::Replacing
             && region.backups().restore_state(&progress.tag).await? == RestoreState::Completed
         {
-            let (name, request) = (region.name(), &progress.request);
+            let name = region.name();
+            let request = &progress.request;
             return Err(Error::new(format!("cannot abort: the data of {name} is already restored"))
                 .next(format!("Finish with `flux inferadb restore {name} {request}`. You can then restore again.")));
         }
@@ -62,9 +63,13 @@ impl<'a> Restore<'a> {
     }
 
     pub(crate) async fn prepare(region: &'a Region, request: Request<'_>) -> Result<Self> {
-        let (name, database, step) = (region.name(), region.database(), Step::start(format!("Checking {}", region.name())));
-        let (role, state) = (region.assignment().await?.role, region.state().await?);
-        let (is_empty, earlier) = (state.is_empty, Self::unfinished(region, role, &state)?);
+        let name = region.name();
+        let database = region.database();
+        let step = Step::start(format!("Checking {}", region.name()));
+        let role = region.assignment().await?.role;
+        let state = region.state().await?;
+        let is_empty = state.is_empty;
+        let earlier = Self::unfinished(region, role, &state)?;
         if let Some(progress) = state.served_restore.filter(|it| it.request == request.options && state.operation.is_none()) {
             return Ok(Self { region, role, progress, size: None, is_empty });
         }
@@ -112,7 +117,8 @@ impl<'a> Restore<'a> {
     }
 
     pub(crate) fn plan(&self) -> Plan {
-        let (name, RestoreProgress { backup, time, undo, stage, .. }) = (self.region.name(), &self.progress);
+        let name = self.region.name();
+        let RestoreProgress { backup, time, undo, stage, .. } = &self.progress;
         let time = time.map_or_else(|| "its end".to_owned(), |time| time.to_string());
         let size = self.size.map(|size| format!(" ({})", bytes(size))).unwrap_or_default();
         let mut plan = Plan { title: format!("Restore {name} from the backup {backup}{size}, as of {time}."), ..Plan::default() };
@@ -138,7 +144,9 @@ impl<'a> Restore<'a> {
     }
 
     pub(crate) async fn run(&mut self, timeout: Duration) -> Result<()> {
-        let (region, database, backups) = (self.region, self.region.database(), self.region.backups());
+        let region = self.region;
+        let database = self.region.database();
+        let backups = self.region.backups();
         if self.progress.stage == RestoreStage::Serving {
             return Ok(());
         }
@@ -155,8 +163,8 @@ impl<'a> Restore<'a> {
             database.abort_replication().await?;
             self.record(RestoreStage::Replacing).await?;
         }
-        let (RestoreProgress { tag, url, version, .. }, step) =
-            (&self.progress, Step::start(format!("Restoring {}", region.name())));
+        let RestoreProgress { tag, url, version, .. } = &self.progress;
+        let step = Step::start(format!("Restoring {}", region.name()));
         if backups.restore_state(tag).await? == RestoreState::NotStarted {
             database.empty().await?;
             backups.start_restore(tag, url, *version).await?;

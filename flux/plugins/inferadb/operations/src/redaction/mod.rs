@@ -43,7 +43,8 @@ impl Redactor {
         let mut ranges = self.patterns.find(text);
         ranges.extend(self.values.find_overlapping_iter(text).map(|found| found.range()));
         ranges.sort_by_key(|range| range.start);
-        let (mut redacted, mut end) = (String::new(), None);
+        let mut redacted = String::new();
+        let mut end = None;
         for range in ranges {
             if end.is_none_or(|end| range.start > end) {
                 redacted.extend([text.get(end.unwrap_or_default()..range.start).unwrap_or_default(), MARK]);

@@ -31,7 +31,8 @@ impl Site<'_> {
     }
 
     async fn synchronize(&self, copy: &SecretCopy<'_>, version: &Properties) -> Result<Poll<()>> {
-        let (namespace, name) = (copy.external_secret.namespace(), copy.external_secret.name());
+        let namespace = copy.external_secret.namespace();
+        let name = copy.external_secret.name();
         let secret = self.api.get(kinds::SECRET, namespace, copy.secret).await?;
         let is_current = |(key, property): &(&str, &str)| {
             let value = secret.as_ref().and_then(|secret| secret.secret_value(key));
@@ -50,7 +51,8 @@ impl Site<'_> {
 
     /// cert-manager does not notice that a CA has changed. This asks for a new certificate, as `cmctl renew` does.
     async fn reissue(&self, certificate: &Object, version: &Properties) -> Result<Poll<()>> {
-        let (namespace, name) = (certificate.namespace(), certificate.name());
+        let namespace = certificate.namespace();
+        let name = certificate.name();
         let secret = self.api.get(kinds::SECRET, namespace, certificate.text("/spec/secretName").unwrap_or_default()).await?;
         if secret.is_some_and(|secret| authority::has_issued(version, &secret)) {
             return Ok(Poll::Done(()));

@@ -76,7 +76,8 @@ fn signing_key() -> Secret {
 
 /// Returns a certificate for ten years, and its key. Each has its own name, so that two can be trusted during a rotation.
 fn authority() -> std::result::Result<(Secret, Secret), rcgen::Error> {
-    let (key, now) = (KeyPair::generate()?, OffsetDateTime::now_utc());
+    let key = KeyPair::generate()?;
+    let now = OffsetDateTime::now_utc();
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, format!("foundationdb-ca-{:08x}", rand::random::<u32>()));
@@ -93,7 +94,8 @@ mod tests {
     #[test]
     fn generates_new_values_for_the_listed_properties() {
         for entry in SECRETS {
-            let (first, second) = (generate(entry.key).unwrap(), generate(entry.key).unwrap());
+            let first = generate(entry.key).unwrap();
+            let second = generate(entry.key).unwrap();
             assert_eq!(first.len(), entry.generated.len(), "{}", entry.key);
             assert!(entry.generated.iter().all(|name| first[*name] != second[*name]), "{}", entry.key);
         }

@@ -62,7 +62,8 @@ pub(crate) async fn check(target: &Target) -> Result<()> {
 
 /// Repeats the test until it passes, and returns the last result.
 pub(crate) async fn run_until_it_passes(target: &Target, timeout: Duration) -> Result<Outcome> {
-    let (step, started) = (Step::start(format!("Testing {}", target.cluster.name)), Instant::now());
+    let step = Step::start(format!("Testing {}", target.cluster.name));
+    let started = Instant::now();
     // The deadline is checked between attempts, so that each one deletes its user.
     wait_until(&step, timeout + Duration::from_mins(10), async || {
         let outcome = run(target, &step).await?;

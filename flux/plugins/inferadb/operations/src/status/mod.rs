@@ -43,7 +43,8 @@ impl<'a> Monitor<'a> {
     pub(crate) async fn check(&mut self, timeout: Duration) -> ClusterStatus {
         let Self { root, provider, cluster, .. } = *self;
         // The last fifth is for the steps that need the snapshot.
-        let (deadline, end) = (Instant::now() + timeout * 4 / 5, Instant::now() + timeout);
+        let deadline = Instant::now() + timeout * 4 / 5;
+        let end = Instant::now() + timeout;
         let mut status =
             ClusterStatus { name: cluster.name.clone(), environment: cluster.environment.clone(), ..Default::default() };
         let mut secrets = Vec::new();

@@ -111,7 +111,8 @@ impl Terraform {
         let mut command = self.changing_command(&["apply", "-input=false", "-json", &plan.file.to_string_lossy()]);
         command.env("TF_LOG_PROVIDER", "INFO").env("TF_LOG_PATH", &log);
 
-        let (mut progress, mut errors) = (Progress::new(plan.changes.len()), Vec::new());
+        let mut progress = Progress::new(plan.changes.len());
+        let mut errors = Vec::new();
         let follow = async |lines: Vec<String>| {
             for event in lines.iter().map(|line| Event::parse(line)) {
                 errors.extend(event.error());

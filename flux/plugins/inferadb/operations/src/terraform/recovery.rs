@@ -118,7 +118,8 @@ impl Terraform {
 /// Returns the resources whose creation has started, with their IDs if it was completed. Those whose names were taken are not
 /// ours.
 fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
-    let (mut started, mut taken) = (BTreeMap::new(), BTreeSet::new());
+    let mut started = BTreeMap::new();
+    let mut taken = BTreeSet::new();
     for event in events {
         let (Some(address), hook) = (event.address(), &event.0["hook"]) else { continue };
         if matches!(event.kind(), "apply_start" | "apply_complete") && hook["action"] == "create" {
@@ -132,7 +133,8 @@ fn creations(events: &[Event]) -> BTreeMap<String, Option<String>> {
 }
 
 fn import_id(change: &Change, logged: Option<&str>, plan: &Plan, adoption: Adoption<'_>) -> Option<String> {
-    let (account, name) = (adoption.account, change.planned("name"));
+    let account = adoption.account;
+    let name = change.planned("name");
     let id = match change.kind.as_str() {
         kind if REPEATABLE.iter().any(|prefix| kind.starts_with(prefix)) => return None,
         // The provider resumes an unfinished resource itself. For a finished one, it warns and names the import.
@@ -190,7 +192,8 @@ fn check_leftovers(mut plan: Plan, started: &BTreeMap<String, Option<String>>) -
 
 /// Returns when each command started that never exited, or that could not release its lock, as with expired credentials.
 fn killed_commands(events: &[Event]) -> Vec<i64> {
-    let (mut starts, mut has_kept_lock) = (Vec::new(), false);
+    let mut starts = Vec::new();
+    let mut has_kept_lock = false;
     for event in events {
         match event.kind() {
             "command_start" => {

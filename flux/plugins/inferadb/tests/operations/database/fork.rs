@@ -23,7 +23,8 @@ pub(super) struct Fork {
 
 impl Fork {
     pub(super) fn new(environment: &str) -> Self {
-        let (workspace, services) = (Workspace::new(), Services::start(PUBLIC_NAME, "nyc1"));
+        let workspace = Workspace::new();
+        let services = Services::start(PUBLIC_NAME, "nyc1");
         let prefix = environment.replace("production", "prod");
         workspace.write("ca.crt", services.ca_certificate());
         workspace.write("home/.gitconfig", "[user]\nname = a\nemail = a@example.com\n");
@@ -54,7 +55,8 @@ impl Fork {
     pub(super) fn command(&self, arguments: &str) -> Command {
         let mut command = self.workspace.command(arguments);
         if ["failover", "restore", "drill", "chaos"].iter().any(|name| arguments.starts_with(name)) {
-            let (url, address) = (format!("https://{PUBLIC_NAME}"), format!("127.0.0.1:{}", self.services.port()));
+            let url = format!("https://{PUBLIC_NAME}");
+            let address = format!("127.0.0.1:{}", self.services.port());
             command.args(["--url", &url, "--connect-to", &address, "--ca-file", "ca.crt"]);
         }
         command.env("GIT_PASSWORD", "token");

@@ -16,7 +16,8 @@ struct Player {
 
 impl Backend for Player {
     fn exec(&self, cluster: &str, pod: &str, container: &str, command: &[String]) -> Value {
-        let (mut calls, call) = (self.calls.lock().unwrap(), format!("{cluster}/{pod}/{container}: {}", command[2..].join(" ")));
+        let mut calls = self.calls.lock().unwrap();
+        let call = format!("{cluster}/{pod}/{container}: {}", command[2..].join(" "));
         match (0..calls.len()).filter(|index| calls[*index]["call"] == call).collect::<Vec<_>>().as_slice() {
             [] => {
                 json!({ "code": 1, "stdout": "", "stderr": format!("not recorded: {call}. Run `RECORD=1 make test-database`") })
@@ -42,7 +43,8 @@ impl Replay {
     fn of(name: &str) -> Self {
         let recorded: Value = serde_json::from_str(&std::fs::read_to_string(recording(name)).unwrap()).unwrap();
         let calls = Mutex::new(recorded["calls"].as_array().unwrap().clone());
-        let (fork, player) = (Fork::new("production"), &*Box::leak(Box::new(Player { calls, changes: Mutex::default() })));
+        let fork = Fork::new("production");
+        let player = &*Box::leak(Box::new(Player { calls, changes: Mutex::default() }));
         for (index, cluster) in fork.clusters.iter().enumerate() {
             cluster.backend.get_or_init(|| player);
             cluster.set_reachable(recorded["reachable"][index] == true);

@@ -12,7 +12,8 @@ fn clusters(repo: &Repo, arguments: &[&str]) -> Vec<String> {
 #[test]
 #[ignore = "needs kustomize"]
 fn finds_clusters_in_any_layout() {
-    let (apps, data) = (flux("apps", "./apps", ""), config_map("a", "{x: y}"));
+    let apps = flux("apps", "./apps", "");
+    let data = config_map("a", "{x: y}");
     let sync = |path: &str| (format!("{path}/flux-system/gotk-sync.yaml"), gotk_sync(&format!("./{path}")));
     let file = |path: &str, content: &str| (path.to_owned(), content.to_owned());
     let cases = [

@@ -221,7 +221,8 @@ fn formats_patterns_and_functions_behave_like_in_an_api_server() {
     let seed = seed(1);
     let mut random = Random::new(seed);
     let mut properties = serde_json::Map::new();
-    let (mut objects, mut fields) = (Vec::new(), Vec::new());
+    let mut objects = Vec::new();
+    let mut fields = Vec::new();
     let formats = FORMATS.map(|(given, values)| (json!({"type": "string", "format": given}), format!("format: {given}"), values));
     let patterns =
         PATTERNS.map(|(given, values)| (json!({"type": "string", "pattern": given}), format!("pattern: {given}"), values));
@@ -284,7 +285,8 @@ fn formats_patterns_and_functions_behave_like_in_an_api_server() {
         .flatten()
         .map(|word| word.as_str().unwrap())
         .collect();
-    let (mut different, mut same) = (Vec::new(), [0, 0]);
+    let mut different = Vec::new();
+    let mut same = [0, 0];
     for (number, ((word, value), result)) in fields.iter().zip(answers[0]["objects"].as_array().unwrap()).enumerate() {
         let here = rejected.contains(format!("w{number}").as_str());
         let there = ["schema", "rules"].iter().any(|key| result[key].as_array().is_some_and(|errors| !errors.is_empty()));

@@ -77,7 +77,9 @@ fn cases(folder: &Path, seed: u64) -> Vec<Case> {
 /// the schema.
 fn select(objects: Vec<Value>, results: &[Value]) -> Vec<(Value, Value)> {
     let mut seen = BTreeSet::new();
-    let (mut violating, mut others, mut mismatched) = (Vec::new(), Vec::new(), Vec::new());
+    let mut violating = Vec::new();
+    let mut others = Vec::new();
+    let mut mismatched = Vec::new();
     for pair in objects.into_iter().zip(results.iter().cloned()) {
         let rules: Vec<String> = pair.1["rules"].as_array().into_iter().flatten().map(Value::to_string).collect();
         if !matches_schema(&pair.1) {
@@ -163,7 +165,10 @@ fn validates_generated_objects_like_an_api_server() {
         .flat_map(|rules| rules.as_array().unwrap())
         .map(|rule| rule.as_str().unwrap())
         .collect();
-    let (mut valid, mut violating, mut mismatched, mut different) = (0, 0, 0, Vec::new());
+    let mut valid = 0;
+    let mut violating = 0;
+    let mut mismatched = 0;
+    let mut different = Vec::new();
     let mut rules = BTreeSet::new();
     for (name, result) in &theirs {
         let (schema_errors, mut ours) = findings.remove(name.as_str()).unwrap_or_default();

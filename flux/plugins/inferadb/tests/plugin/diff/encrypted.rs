@@ -12,7 +12,8 @@ fn encrypted(data: &str, kind: &str) -> String {
 #[test]
 #[ignore = "needs kustomize"]
 fn a_changed_ciphertext_is_a_masked_change() {
-    let (password, user) = (encrypted("b2xk", "str"), encrypted("dXNlcg", "str"));
+    let password = encrypted("b2xk", "str");
+    let user = encrypted("dXNlcg", "str");
     let secret = format!(
         "apiVersion: v1\nkind: Secret\nmetadata: {{name: db, namespace: flux-system}}\nstringData:\n  password: {password}\n  user: {user}\nsops:\n  mac: {MAC}\n  age: [{{recipient: first}}]\n"
     );
@@ -30,7 +31,8 @@ fn a_changed_ciphertext_is_a_masked_change() {
 #[test]
 #[ignore = "needs kustomize"]
 fn a_changed_file_of_a_generator_renames_its_secret() {
-    let (text, number) = (encrypted("b2xk", "str"), encrypted("b2xk", "int"));
+    let text = encrypted("b2xk", "str");
+    let number = encrypted("b2xk", "int");
     let files = [
         ("apps/a.env", format!("A={text}\nsops_mac={MAC}\n")),
         ("apps/b.yaml", format!("b: {text}\nsops:\n  mac: {MAC}\n")),

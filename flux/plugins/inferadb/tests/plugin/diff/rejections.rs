@@ -56,7 +56,8 @@ fn table() -> Vec<(&'static str, String, Vec<Edit>)> {
     let workload = format!("selector: {{matchLabels: {{a: b}}}}, template: {{{POD}}}");
     let selector = ("matchLabels: {a: b}", "matchLabels: {c: d}", true);
     let job = format!("completions: 2, template: {{{}}}", POD.replace("Always", "Never"));
-    let (image, new_image) = (("m:1", "m:2", false), ("m:1", "m:2", true));
+    let image = ("m:1", "m:2", false);
+    let new_image = ("m:1", "m:2", true);
     let node = ("restartPolicy", "nodeSelector: {a: b}, restartPolicy");
     let service = "ports: [{port: 80}]";
     vec![

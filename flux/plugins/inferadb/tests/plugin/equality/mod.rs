@@ -80,7 +80,9 @@ fn compare_generated(count: usize, is_strict: bool) -> (usize, usize) {
         let asked: Vec<_> = jobs.chunks(share).map(|jobs| scope.spawn(move || ask(ORACLE, jobs))).collect();
         asked.into_iter().flat_map(|answers| answers.join().unwrap()).collect()
     });
-    let (mut built, mut failed, mut different) = (0, 0, Vec::new());
+    let mut built = 0;
+    let mut failed = 0;
+    let mut different = Vec::new();
     let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
     for (case, theirs) in cases.iter().zip(&answers) {
         assert_eq!(theirs["id"], case.name.as_str());
@@ -243,7 +245,8 @@ fn merged_lists_are_those_of_kustomize() {
 fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
-        let (path, to) = (entry.as_ref().unwrap().path(), to.join(entry.unwrap().file_name()));
+        let path = entry.as_ref().unwrap().path();
+        let to = to.join(entry.unwrap().file_name());
         if path.is_dir() {
             copy(&path, &to);
         } else {
@@ -254,7 +257,8 @@ fn copy(from: &Path, to: &Path) {
 
 /// Describes the first difference between two lists of objects.
 fn difference(ours: &Value, theirs: &Value) -> Option<String> {
-    let (ours, theirs) = (ours.as_array().unwrap(), theirs.as_array().map_or(&[] as &[Value], Vec::as_slice));
+    let ours = ours.as_array().unwrap();
+    let theirs = theirs.as_array().map_or(&[] as &[Value], Vec::as_slice);
     for (position, (our, their)) in ours.iter().zip(theirs).enumerate() {
         if our != their {
             return Some(format!("object {position}\nplugin: {our}\nFlux: {their}"));

@@ -91,14 +91,17 @@ mod with_schemas {
 
 /// Expects no finding without a fault, and exactly its findings with each one.
 fn inject_each(needs: Needs, options: &[String]) {
-    let (seed, tree, faults) = (seed(1), Tree::read(), faults());
+    let seed = seed(1);
+    let tree = Tree::read();
+    let faults = faults();
     let cache = tempfile::tempdir().unwrap();
     let (code, findings, output) = validate(&tree, cache.path(), options);
     assert_eq!((code, findings.as_slice()), (0, &[] as &[Finding]), "{output}");
     let selected = faults.iter().filter(|fault| fault.needs == needs);
     let jobs: Vec<(&Fault, u64)> = selected.flat_map(|fault| (0..ATTEMPTS).map(move |attempt| (fault, attempt))).collect();
     assert!(!jobs.is_empty());
-    let (next, failures) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+    let next = AtomicUsize::new(0);
+    let failures = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(2, usize::from) {
             scope.spawn(|| {

@@ -32,7 +32,8 @@ const ROUTES: &[(&str, &[(&str, &str)])] = &[
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn no_reference_reads_a_file_of_the_machine() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     let canary = machine.path("canary.yaml").display().to_string();
     let up = "/..".repeat(12);
     let spellings = [canary.clone(), format!("x\\n{up}{canary}"), format!("x:/{up}{canary}"), format!("github.com{up}{canary}")];
@@ -56,7 +57,8 @@ fn no_reference_reads_a_file_of_the_machine() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn errors_do_not_tell_what_exists_on_the_machine() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     std::os::unix::fs::symlink(machine.path(CANARY), machine.path("link")).unwrap();
     repo.write("apps/kustomization.yaml", "generators: [sub]\n");
     repo.write("apps/sub/kustomization.yaml", "resources: [g.yaml]\n");
@@ -71,7 +73,8 @@ fn errors_do_not_tell_what_exists_on_the_machine() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn plugins_with_files_of_the_repository_work_without_landlock() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     let label = "{apiVersion: builtin, kind: LabelTransformer, metadata: {name: l}, labels: {a: b}, fieldSpecs: [{path: metadata/labels, create: true}]}";
     let patch = "{apiVersion: v1, kind: ConfigMap, metadata: {name: plain, namespace: default}, data: {patched: x}}";
     repo.write(
@@ -88,7 +91,8 @@ fn plugins_with_files_of_the_repository_work_without_landlock() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     // Go uses no proxy for loopback addresses.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/a.json", server.local_addr().unwrap());
@@ -123,7 +127,8 @@ fn neither_kustomize_nor_helm_reaches_a_server_or_schema_of_the_machine() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn the_id_of_a_schema_loads_nothing() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     std::fs::write(machine.path("schema.json"), format!(r#"{{"enum": ["{CANARY}"]}}"#)).unwrap();
     repo.write("apps/kustomization.yaml", "resources: [web.yaml]\n");
     repo.write("apps/web.yaml", &release(""));
@@ -147,7 +152,8 @@ fn the_id_of_a_schema_loads_nothing() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn a_folder_that_is_also_a_remote_is_not_cloned() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     super::write_script(&machine.path("git"), &format!("echo >> {}", machine.path("ran").display()));
     let start = format!("PATH={} exec {} \"$@\"", machine.path("").display(), test_support::program("kustomize").display());
     super::write_script(&machine.path("shim"), &start);
@@ -177,7 +183,8 @@ fn pack_subchart(repo: &Repo, schema: &str) {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn links_are_not_followed() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     // The index has the file, and the checkout has a link in place of its folder.
     repo.write("apps/folder/canary.yaml", "");
     repo.write("apps/kustomization.yaml", "resources: [folder/canary.yaml]\n");
@@ -197,7 +204,8 @@ fn links_are_not_followed() {
 #[test]
 #[ignore = "needs kustomize"]
 fn a_commit_cannot_write_outside_of_the_temporary_folder() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     let git = |arguments: &[&str], input: &str| {
         let mut git = Command::new("git");
         git.args(["-c", "user.name=t", "-c", "user.email=t@example.com"]).args(arguments).current_dir(repo.path());

@@ -11,7 +11,8 @@ const COMMANDS: [&[&str]; 6] =
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn runs_no_program_of_the_repository() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     let touch = format!("echo \"$0\" >> {}", machine.path("ran").display());
     for folder in [".", ".build/bin", "bin"] {
         for name in ["kustomize", "helm", "git"] {
@@ -38,7 +39,8 @@ fn runs_no_program_of_the_repository() {
 #[test]
 #[ignore = "needs kustomize"]
 fn a_partial_clone_does_not_start_its_remote() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     write_script(&repo.path().join(".git/remote"), &format!("echo >> {}", machine.path("ran").display()));
     let settings =
         [("protocol.ext.allow", "always"), ("remote.origin.url", "ext::.git/remote"), ("remote.origin.promisor", "true")];
@@ -52,7 +54,8 @@ fn a_partial_clone_does_not_start_its_remote() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn programs_get_none_of_the_users_tokens() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     let log = machine.path("log");
     let path = std::env::var_os("PATH").unwrap();
     let git = std::env::split_paths(&path).map(|folder| folder.join("git")).find(|git| git.is_file()).unwrap();

@@ -10,7 +10,8 @@ use crate::repo::{APPS, release};
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn the_output_does_not_depend_on_the_values_of_secrets() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     let apps = format!("{APPS}  postBuild: {{substituteFrom: [{{kind: Secret, name: own}}]}}\n");
     let uses = [
         "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${TOKEN}\n  namespace: default\n",
@@ -55,7 +56,8 @@ fn the_output_does_not_depend_on_the_values_of_secrets() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn a_repository_cannot_include_the_file_with_the_secrets() {
-    let (machine, repo) = (Machine::new(), fleet());
+    let machine = Machine::new();
+    let repo = fleet();
     repo.write("apps/kustomization.yaml", "configMapGenerator: [{name: out, namespace: default, files: [../vars.yaml]}]\n");
     repo.write("vars.yaml", "# Committed, so that a rule about untracked files does not apply.\n");
     repo.commit();

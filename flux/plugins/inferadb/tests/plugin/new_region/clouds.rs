@@ -8,7 +8,8 @@ use super::{assert_success, read, refuses, tree};
 #[test]
 fn writes_the_settings_that_init_derives() {
     for (cloud, region) in [("gcp", "europe-west2"), ("digitalocean", "lon1")] {
-        let (repo, path) = (tree(), "flux/clusters/staging-lon1/cluster-settings.yaml");
+        let repo = tree();
+        let path = "flux/clusters/staging-lon1/cluster-settings.yaml";
         let ran = repo.run(&["new-region", "lon1", "--provider", cloud, "--env=staging"]);
         assert_success(&ran);
         assert!(ran.out.contains("$ flux inferadb init staging"), "{}", ran.out);

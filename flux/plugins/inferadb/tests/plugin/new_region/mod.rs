@@ -324,7 +324,8 @@ fn adds_a_second_region_that_another_environment_has() {
     assert!(written.contains("  nyc1   = { cidr_block = \"10.10.0.0/16\", pod_cidr = \"10.110.0.0/16\", service_cidr = \"10.210.0.0/16\", failover = \"PRIMARY\" }\n"), "{written}");
     // Staging's new region has taken the blocks of sfo1.
     assert!(written.contains("  london = { cidr_block = \"10.50.0.0/16\""), "{written}");
-    let (staging, production) = (settings(&repo, "staging-london"), settings(&repo, "prod-london"));
+    let staging = settings(&repo, "staging-london");
+    let production = settings(&repo, "prod-london");
     assert_eq!(staging["PROVIDER_REGION"], production["PROVIDER_REGION"]);
     assert_eq!(production["FDB_NODES"], "9");
     assert_eq!(production["FDB_BACKUP_BUCKET"], bucket_like(&repo, "prod-nyc1", "london"));
@@ -371,13 +372,15 @@ fn adds_regions_with_any_names() {
 
 #[test]
 fn follows_no_link() {
-    let (repo, outside) = (tree(), tempfile::tempdir().unwrap());
+    let repo = tree();
+    let outside = tempfile::tempdir().unwrap();
     let moved = outside.path().join("moved");
     let folder = "terraform/environments/staging";
     repo.write(&format!("{folder}/more.auto.tfvars.json"), "{}");
     let links = ["terraform.tfvars", "regions.tf", "more.auto.tfvars.json"].map(|file| format!("{folder}/{file}"));
     for link in links.iter().map(String::as_str).chain([folder, "terraform", "flux/clusters"]) {
-        let (path, before) = (repo.path().join(link), files(&repo));
+        let path = repo.path().join(link);
+        let before = files(&repo);
         std::fs::rename(&path, &moved).unwrap();
         std::os::unix::fs::symlink(&moved, &path).unwrap();
         let ran = repo.run(&LONDON);

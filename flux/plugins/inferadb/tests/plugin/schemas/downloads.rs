@@ -187,7 +187,8 @@ fn warns_about_ranges_and_private_charts() {
 #[test]
 #[ignore = "needs kustomize and helm"]
 fn the_values_of_another_fleet_change_no_definition() {
-    let (own, other) = (Fleet::new(), Fleet::new());
+    let own = Fleet::new();
+    let other = Fleet::new();
     let template = crd("Widget", "FIELD").replace("FIELD", "{{ .Values.install }}");
     own.publish_in_index("widgets", "1.0.0", &[("templates/crd.yaml", &template)]);
     for (fleet, field) in [(&own, "size"), (&other, "sise")] {

@@ -9,7 +9,10 @@ use super::validate;
 #[ignore = "needs kustomize"]
 fn reports_each_mistake_at_its_line() {
     // Replaces a text in a file, and expects a finding of the rule at the line with the last text.
-    let (all, apps, infra, file) = ("clusters/one/all.yaml", "apps/all.yaml", "infra/all.yaml", "apps/kustomization.yaml");
+    let all = "clusters/one/all.yaml";
+    let apps = "apps/all.yaml";
+    let infra = "infra/all.yaml";
+    let file = "apps/kustomization.yaml";
     for (path, old, new, rule, line) in [
         (
             infra,

@@ -80,7 +80,8 @@ fn the_settings_have_the_inputs_that_a_provider_fetches() {
 #[test]
 #[ignore = "needs kustomize"]
 fn the_settings_name_only_files_of_the_repository() {
-    let (repo, outside) = (repo("ConfigMap"), Repo::new(&[("secret.yaml", "ZONE: s3cret\n")]));
+    let repo = repo("ConfigMap");
+    let outside = Repo::new(&[("secret.yaml", "ZONE: s3cret\n")]);
     let secret = outside.path().join("secret.yaml");
     std::os::unix::fs::symlink(&secret, repo.path().join("link.yaml")).unwrap();
     std::os::unix::fs::symlink(outside.path(), repo.path().join("folder")).unwrap();

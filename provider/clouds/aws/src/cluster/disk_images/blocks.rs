@@ -108,7 +108,8 @@ struct Compressed {
 impl Read for Compressed {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.part.is_empty() {
-            let (image, sender) = (&mut self.image, &self.sender);
+            let image = &mut self.image;
+            let sender = &self.sender;
             let next = self.runtime.block_on(async {
                 tokio::select! {
                     () = sender.closed() => Some(Err("the upload has ended".to_owned())),

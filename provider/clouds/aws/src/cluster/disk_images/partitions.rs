@@ -26,7 +26,8 @@ pub(super) fn size_gib(start: &[u8]) -> Option<i64> {
 pub(super) fn blocks_by_partition(start: &[u8]) -> Option<Vec<RangeInclusive<i32>>> {
     let header = header(start)?;
     let table_start = usize::try_from(long(header, 72)?).ok()?.checked_mul(SECTOR_SIZE)?;
-    let (count, entry_size) = (int(header, 80)?, int(header, 84)?);
+    let count = int(header, 80)?;
+    let entry_size = int(header, 84)?;
     if entry_size < MIN_ENTRY_SIZE {
         return None;
     }

@@ -135,7 +135,8 @@ impl Request<'_> {
     }
 
     async fn create(&self, version: &Version, tags: &Tags) -> Result<AutoScalingGroup> {
-        let (client, spec) = (&self.aws.clients().autoscaling, self.spec);
+        let client = &self.aws.clients().autoscaling;
+        let spec = self.spec;
         let hook = LifecycleHookSpecification::builder()
             .lifecycle_hook_name(HOOK)
             .lifecycle_transition(HOOK_TRANSITION)
@@ -169,7 +170,8 @@ impl Request<'_> {
     /// Leaves the desired capacity to Auto Scaling, which keeps it within the limits. Only passes a role that changes, which
     /// takes a permission.
     async fn update(&self, version: &Version, size: GroupSize, has_role: bool) -> Result<()> {
-        let (client, spec) = (&self.aws.clients().autoscaling, self.spec);
+        let client = &self.aws.clients().autoscaling;
+        let spec = self.spec;
         let identity = self.aws.identity().await?;
         let role = spec
             .role

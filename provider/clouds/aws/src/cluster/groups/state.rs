@@ -75,7 +75,8 @@ impl Aws {
 /// Returns the pool and the zone of a group or launch template, if it belongs to this cluster. A copy has the same tags, but
 /// another name.
 pub(super) fn place(anchor: &AnchorResource, name: Option<&str>, tags: &Tags) -> Option<(String, String)> {
-    let (pool, name) = (tags.get(tags::POOL)?, name?);
+    let pool = tags.get(tags::POOL)?;
+    let name = name?;
     let (zone, _hash) = name.strip_prefix(&format!("inferadb-{}-{pool}-", anchor.name))?.rsplit_once('-')?;
     (name == group_name(&anchor.id, &anchor.name, pool, zone)).then(|| (pool.clone(), zone.to_owned()))
 }

@@ -20,7 +20,8 @@ pub(crate) async fn apply_groups(
     trust: Trust,
 ) -> Result<(), Diagnostics> {
     cx.report("Applying the settings of its groups");
-    let (groups, observed) = (&PoolGroups::new(cx, pool, trust).await?, &cx.observed.observation.groups);
+    let groups = &PoolGroups::new(cx, pool, trust).await?;
+    let observed = &cx.observed.observation.groups;
     let existing = |zone: &str| observed.iter().find(|group| group.pool == pool && group.zone == zone);
     let mut changes = Vec::new();
     for spec in &groups.specs {

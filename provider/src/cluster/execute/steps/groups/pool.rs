@@ -24,7 +24,9 @@ impl<'a> PoolGroups<'a> {
     }
 
     pub(crate) async fn new(cx: &Context<'a>, pool: &str, trust: Trust) -> Result<Self, Diagnostics> {
-        let (spec, configs, mut groups) = (cx.run.spec, cx.configs(), Self::without_specs(cx)?);
+        let spec = cx.run.spec;
+        let configs = cx.configs();
+        let mut groups = Self::without_specs(cx)?;
         let Some(desired) = spec.groups.get(pool) else { return Ok(groups) };
         let node = &desired.node;
         let zones = cx.run.zones().await?.remove(&node.pool_name()).unwrap_or_default();
@@ -49,7 +51,8 @@ impl<'a> PoolGroups<'a> {
     }
 
     pub(crate) async fn apply(&self, spec: &GroupSpec) -> Result<(), Diagnostics> {
-        let (pool, zone) = (&spec.machine.pool, &spec.machine.zone);
+        let pool = &spec.machine.pool;
+        let zone = &spec.machine.zone;
         let applied = self.run.cloud().apply_group(&self.run.cluster_ref(), spec).await;
         applied.map_err(|error| {
             diagnostics::apply_error(&format!("Cannot create or update pool `{pool}` in `{zone}`"), &error).into()

@@ -36,7 +36,8 @@ impl<'a> Wait<'a> {
 
     /// Sleeps until the next check. `status` is the reason.
     pub(crate) async fn pause(&mut self, status: String) -> Result<(), Diagnostics> {
-        let (operation, elapsed) = (&self.groups.operation, self.started.elapsed());
+        let operation = &self.groups.operation;
+        let elapsed = self.started.elapsed();
         let pause = (elapsed / 10).clamp(FIRST_PAUSE, LONGEST_PAUSE);
         // In time, so that this error is shown and not that of the whole apply.
         if Instant::now() + pause * 2 >= operation.deadline {

@@ -172,8 +172,8 @@ impl<'o> Collector<'o> {
 
     fn add_flux_sources(&mut self) {
         for (index, include) in self.at("spec.include").as_array().into_iter().flatten().enumerate() {
-            let (kind, path) =
-                ((FLUX_SOURCE_GROUP, "GitRepository"), parse_path(&format!("spec.include.{index}.repository.name")));
+            let kind = (FLUX_SOURCE_GROUP, "GitRepository");
+            let path = parse_path(&format!("spec.include.{index}.repository.name"));
             self.add(ReferenceType::Source, kind, self.object.namespace(), &include["repository"]["name"], path);
         }
         let is_automation = self.object.is("image.toolkit.fluxcd.io", "ImageUpdateAutomation");

@@ -214,7 +214,8 @@ mod with_schemas {
                 .to_owned();
         for file in files {
             let spec = yaml::parse_one(&std::fs::read_to_string(file).unwrap()).unwrap().to_json()["spec"].take();
-            let (group, kind) = (spec["group"].as_str().unwrap(), spec["names"]["kind"].as_str().unwrap());
+            let group = spec["group"].as_str().unwrap();
+            let kind = spec["names"]["kind"].as_str().unwrap();
             // Only Flux Operator writes reports.
             for version in spec["versions"].as_array().unwrap().iter().filter(|_| kind != "FluxReport") {
                 let fields = fields_of(&version["schema"]["openAPIV3Schema"]["properties"]["spec"]);

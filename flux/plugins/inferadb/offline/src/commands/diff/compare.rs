@@ -43,7 +43,8 @@ struct Outcome<'c> {
 
 impl Comparison<'_> {
     pub(super) fn run(&self, name: &str, inputs: &mut Inputs<'_>) -> ClusterChanges {
-        let (before, after) = (&self.before, &self.after);
+        let before = &self.before;
+        let after = &self.after;
         let mut changes = ClusterChanges { name: name.to_owned(), ..ClusterChanges::default() };
         if after.cluster.is_none() {
             changes.notes.push(
@@ -73,9 +74,11 @@ impl Comparison<'_> {
     }
 
     fn predict(&self) -> Outcome<'_> {
-        let (before, after) = (&self.before, &self.after);
+        let before = &self.before;
+        let after = &self.after;
         let deletions = Deletions { before, after, data: &self.rules.data };
-        let (failed_before, failed_after) = (before.failed_appliers(after), after.failed_appliers(before));
+        let failed_before = before.failed_appliers(after);
+        let failed_after = after.failed_appliers(before);
         let mut outcome = Outcome::default();
         // What is only skipped matters if its inputs change, which `inputs` finds out.
         let has_failed =
@@ -83,7 +86,8 @@ impl Comparison<'_> {
         outcome.failures.extend(failed_before.iter().filter(|id| has_failed(before, id)).map(|id| ((*id, OLD), 0)));
         outcome.failures.extend(failed_after.iter().filter(|id| has_failed(after, id)).map(|id| ((*id, NEW), 0)));
         for key in before.objects.keys().chain(after.objects.keys()).collect::<BTreeSet<_>>() {
-            let (old, new) = (before.objects.get(key).copied(), after.objects.get(key).copied());
+            let old = before.objects.get(key).copied();
+            let new = after.objects.get(key).copied();
             let failed = match (old, new) {
                 (Some(old), None) => before.find_in_ancestors(old.applier, &failed_after).map(|id| (id, NEW)),
                 (None, Some(new)) => after.find_in_ancestors(new.applier, &failed_before).map(|id| (id, OLD)),
@@ -132,7 +136,8 @@ impl Comparison<'_> {
     }
 
     fn add_changes(&self, verdicts: Verdicts, changes: &mut ClusterChanges) {
-        let (before, after) = (&self.before, &self.after);
+        let before = &self.before;
+        let after = &self.after;
         let mut all = Vec::new();
         for (key, verdict) in verdicts {
             let new = after.objects.get(&key).copied().filter(|new| !after.is_suspended(new.applier));
@@ -193,7 +198,8 @@ impl Comparison<'_> {
     }
 
     fn add_conflicts(&self, changes: &mut ClusterChanges) {
-        let (before, after) = (&self.before, &self.after);
+        let before = &self.before;
+        let after = &self.after;
         let titles = |appliers: &[&Applier]| appliers.iter().map(|applier| applier.title()).collect::<Vec<_>>().join(" and ");
         for (id, appliers) in &after.conflicts {
             if before.conflicts.get(id).is_none_or(|old| titles(old) != titles(appliers)) {

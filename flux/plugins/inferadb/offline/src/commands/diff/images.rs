@@ -12,7 +12,8 @@ type Images = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns images that exist on both sides in different versions.
 pub(super) fn image_changes(before: &Side<'_>, after: &Side<'_>) -> Vec<ImageChange> {
-    let (old, new) = (images_of(before), images_of(after));
+    let old = images_of(before);
+    let new = images_of(after);
     let join = |versions: &BTreeSet<String>| versions.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
     let in_both = old.iter().filter_map(|(name, old)| Some((name, old, new.get(name)?)));
     in_both

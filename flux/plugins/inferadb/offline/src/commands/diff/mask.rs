@@ -97,7 +97,8 @@ mod tests {
     #[test]
     fn masks_secrets_but_shows_that_they_changed() {
         let secret = |value: &str| Object(json!({"apiVersion": "v1", "kind": "Secret", "data": {"a": value, "b": "same"}}));
-        let (old, new) = (secret("one"), secret("two"));
+        let old = secret("one");
+        let new = secret("two");
         let (old, new) = mask_secrets(Some((&old, None)), Some((&new, None)));
         assert_eq!(old["data"], json!({"a": "*** (before)", "b": "***"}));
         assert_eq!(new["data"], json!({"a": "*** (after)", "b": "***"}));

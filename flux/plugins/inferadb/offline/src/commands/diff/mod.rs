@@ -49,7 +49,8 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
         Some(revision) => read_revision(&builder.repository, revision)?,
         None => Tree::from_folder(&builder.repository)?,
     };
-    let (old_clusters, mut new_clusters) = (builder.find_clusters(&old_tree), builder.find_clusters(&new_tree));
+    let old_clusters = builder.find_clusters(&old_tree);
+    let mut new_clusters = builder.find_clusters(&new_tree);
     if old_clusters.is_empty() && new_clusters.is_empty() {
         return Err(builder.no_clusters(&new_tree));
     }
@@ -68,22 +69,26 @@ pub(super) fn run(args: &DiffArgs) -> Result<Status> {
         let build = || builder.build_with(tree, clusters, releases.as_ref(), |_| ());
         (!clusters.is_empty()).then(build).transpose()
     };
-    let (old, new) = (build(&old_tree, &old_clusters)?, build(&new_tree, &new_clusters)?);
+    let old = build(&old_tree, &old_clusters)?;
+    let new = build(&new_tree, &new_clusters)?;
     warn_about_unused_options(old.as_ref(), new.as_ref());
     let clusters = |fleet: Option<BuiltFleet<()>>| {
         let mut clusters = fleet.map(|fleet| fleet.clusters).unwrap_or_default();
         clusters.iter_mut().for_each(Cluster::remove_meaningless_namespaces);
         clusters
     };
-    let (old, new) = (clusters(old), clusters(new));
+    let old = clusters(old);
+    let new = clusters(new);
     if old.iter().chain(&new).all(Cluster::is_empty) {
         return Err(Error::Usage("there is nothing to compare: all clusters are empty in both revisions".to_owned()));
     }
-    let (old, new) = (Revision::new(old_tree, old), Revision::new(new_tree, new));
+    let old = Revision::new(old_tree, old);
+    let new = Revision::new(new_tree, new);
     let mut inputs = Inputs::new(&old, &new);
     let mut clusters = Vec::new();
     for (name, before, after) in pair_clusters(&old.clusters, &new.clusters) {
-        let (before, mut after) = (Side::new(&old, before), Side::new(&new, after));
+        let before = Side::new(&old, before);
+        let mut after = Side::new(&new, after);
         after.remove_pruned_root(&before);
         let comparison = Comparison { before, after, rules: &rules };
         clusters.push(comparison.run(name, &mut inputs));

@@ -25,7 +25,8 @@ pub(super) fn access_changes(before: &Side<'_>, after: &Side<'_>, changes: &Clus
     let keys: BTreeSet<&Key> = before.objects.keys().chain(after.objects.keys()).filter(|key| key.target.is_none()).collect();
     let mut objects = Vec::new();
     for key in keys {
-        let (old, new) = (before.objects.get(key).filter(is_relevant), after.objects.get(key).filter(is_relevant));
+        let old = before.objects.get(key).filter(is_relevant);
+        let new = after.objects.get(key).filter(is_relevant);
         let new = new.filter(|new| !after.is_suspended(new.applier));
         let (old, new) = match kinds.get(key) {
             Some(ChangeKind::Deleted | ChangeKind::DeletedAtRisk | ChangeKind::DeletedWithData) => (old, new),

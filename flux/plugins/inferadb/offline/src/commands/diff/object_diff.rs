@@ -22,14 +22,16 @@ pub(super) struct ObjectDiff {
 
 pub(super) fn compare(old: Option<AppliedObject<'_>>, new: AppliedObject<'_>, ignored: &IgnoredMetadata) -> ObjectDiff {
     let strip = |applied: AppliedObject<'_>| {
-        let (mut object, mut decoy) = (applied.object.clone(), applied.decoy.cloned());
+        let mut object = applied.object.clone();
+        let mut decoy = applied.decoy.cloned();
         ignored.remove_from(&mut object.0);
         if let Some(decoy) = &mut decoy {
             ignored.remove_from(decoy);
         }
         (object, decoy)
     };
-    let (old, (new, decoy)) = (old.map(strip), strip(new));
+    let old = old.map(strip);
+    let (new, decoy) = strip(new);
     if old.as_ref().is_some_and(|(old, _)| *old == new) {
         return ObjectDiff::default();
     }
@@ -37,7 +39,8 @@ pub(super) fn compare(old: Option<AppliedObject<'_>>, new: AppliedObject<'_>, ig
     let mut fields = String::new();
     list_fields(&old, &new, "", &mut fields);
     let text = |value: &Value| if value.is_null() { String::new() } else { yaml::emit(value) };
-    let (old, new) = (text(&old), text(&new));
+    let old = text(&old);
+    let new = text(&new);
     ObjectDiff {
         is_changed: true,
         unified: TextDiff::from_lines(&old, &new).unified_diff().context_radius(3).to_string(),

@@ -65,8 +65,11 @@ fn columns(graph: &Graph) -> BTreeMap<&str, usize> {
 }
 
 fn edge((x, y): (usize, usize), (to_x, to_y): (usize, usize), style: &str) -> String {
-    let (x, y, to_y) = (x + NODE_WIDTH, y + NODE_HEIGHT / 2, to_y + NODE_HEIGHT / 2);
-    let (bend, to_bend) = (x + COLUMN_GAP / 2, to_x.saturating_sub(COLUMN_GAP / 2));
+    let x = x + NODE_WIDTH;
+    let y = y + NODE_HEIGHT / 2;
+    let to_y = to_y + NODE_HEIGHT / 2;
+    let bend = x + COLUMN_GAP / 2;
+    let to_bend = to_x.saturating_sub(COLUMN_GAP / 2);
     format!("<path d=\"M{x} {y} C{bend} {y} {to_bend} {to_y} {to_x} {to_y}\" fill=\"none\" stroke=\"#789\"{style}/>\n")
 }
 
@@ -77,7 +80,9 @@ fn shape(node: &Node, (x, y): (usize, usize)) -> String {
         State::Failed => ("#c00", " stroke-width=\"2\""),
     };
     let radius = if node.kind == "Kustomization" { 3 } else { NODE_HEIGHT / 2 };
-    let (text_x, first_line, second_line) = (x + 14, y + 19, y + 35);
+    let text_x = x + 14;
+    let first_line = y + 19;
+    let second_line = y + 35;
     format!(
         "<rect x=\"{x}\" y=\"{y}\" width=\"{NODE_WIDTH}\" height=\"{NODE_HEIGHT}\" rx=\"{radius}\" fill=\"#f4f7fa\" stroke=\"{stroke}\"{style}/>\n<text x=\"{text_x}\" y=\"{first_line}\">{}</text>\n<text x=\"{text_x}\" y=\"{second_line}\" font-size=\"10\" fill=\"#567\">{}</text>\n",
         escape(&truncate_start(&node.name, 36)),

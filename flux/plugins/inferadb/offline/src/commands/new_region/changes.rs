@@ -94,7 +94,8 @@ impl<'r> Changes<'r> {
             summary.push(if files == 0 { format!("  new      {path}") } else { format!("  new      {path}/ ({files} files)") });
         }
         for (index, (path, (old, _))) in self.edited.iter().enumerate() {
-            let (target, edited) = (path_on_disk(self.root, path)?, new.join(path));
+            let target = path_on_disk(self.root, path)?;
+            let edited = new.join(path);
             let write_error = |source| Error::Write { path: target.clone(), source };
             if std::fs::read(&target).map_err(write_error)? != old.as_bytes() {
                 return Err(RegionError::Changed(target).into());

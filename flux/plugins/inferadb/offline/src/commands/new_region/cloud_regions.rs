@@ -47,7 +47,8 @@ pub(super) fn choose_region(name: &str, provider: Provider, option: &'static str
 /// Checks the format of a cloud region's name.
 pub(super) fn check_region(provider: Provider, option: &'static str, value: &str) -> Result<String> {
     let letters = value.trim_end_matches(|c: char| c.is_ascii_digit());
-    let (parts, digits): (Vec<&str>, _) = (letters.split('-').collect(), value.len() - letters.len());
+    let parts: Vec<&str> = letters.split('-').collect();
+    let digits = value.len() - letters.len();
     let is_word = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_lowercase());
     let is_valid = match (provider, parts.as_slice(), digits) {
         (Provider::Aws, [area, middle @ .., ""], 1) => {

@@ -22,8 +22,8 @@ pub(super) fn settings(
 ) -> Result<Vec<(String, String)>> {
     let bucket = backup_bucket(template, region)?;
     let mut settings = template.values.clone();
-    let (environment, cluster) =
-        (Environment::from_tree(tree, template.require("ENVIRONMENT")?)?, template.cluster_in(&region.name)?);
+    let environment = Environment::from_tree(tree, template.require("ENVIRONMENT")?)?;
+    let cluster = template.cluster_in(&region.name)?;
     let placement = Placement {
         provider_type: region.provider.to_owned(),
         provider_region: region.provider_region.clone(),
@@ -50,7 +50,8 @@ pub(super) fn settings(
 
 /// Returns the name of the bucket for backups, or an empty name if the environment has no backups.
 fn backup_bucket(template: &ClusterSettings, region: &Region) -> Result<String> {
-    let (existing, environment) = (template.require("FDB_BACKUP_BUCKET")?, template.require("ENVIRONMENT")?);
+    let existing = template.require("FDB_BACKUP_BUCKET")?;
+    let environment = template.require("ENVIRONMENT")?;
     if existing.is_empty() {
         return Ok(String::new());
     }
@@ -69,7 +70,8 @@ fn backup_bucket(template: &ClusterSettings, region: &Region) -> Result<String> 
 
 /// Returns FoundationDB's URL of the bucket.
 fn backup_url(template: &ClusterSettings, region: &Region, bucket: &str) -> Result<String> {
-    let (existing, environment) = (template.require("FDB_BACKUP_URL")?, template.require("ENVIRONMENT")?);
+    let existing = template.require("FDB_BACKUP_URL")?;
+    let environment = template.require("ENVIRONMENT")?;
     if existing.is_empty() && bucket.is_empty() {
         return Ok(String::new());
     }

@@ -51,7 +51,8 @@ impl ClusterSettings {
 
     /// Returns the name of the same environment's cluster in another region.
     pub(super) fn cluster_in(&self, region: &str) -> Result<String> {
-        let (name, own_region) = (self.require("CLUSTER_NAME")?, self.require("REGION")?);
+        let name = self.require("CLUSTER_NAME")?;
+        let own_region = self.require("REGION")?;
         match name.strip_suffix(own_region) {
             Some(prefix) if name == self.cluster => Ok(format!("{prefix}{region}")),
             _ => {
@@ -117,7 +118,8 @@ pub(super) fn find_template<'c>(clusters: &'c [ClusterSettings], environment: &s
         let differs =
             |(key, value): &&(String, String)| !REGIONAL_SETTINGS.contains(&key.as_str()) && other.get(key) != Some(value);
         if let Some((key, _)) = template.values.iter().find(differs) {
-            let (first, second) = (template.cluster.clone(), other.cluster.clone());
+            let first = template.cluster.clone();
+            let second = other.cluster.clone();
             return Err(RegionError::SettingsDiffer { first, second, key: key.clone() }.into());
         }
     }

@@ -60,10 +60,11 @@ impl Environment {
         if provider != Provider::Aws && !tree.has_file(&format!("{folder}/clouds.tf")) {
             return Err(RegionError::OnlyAws(self.name.clone()).into());
         }
-        let (template, path) =
-            (format!("terraform/clouds/{}.tf.tmpl", provider.as_str()), format!("{folder}/{}.tf", provider.as_str()));
+        let template = format!("terraform/clouds/{}.tf.tmpl", provider.as_str());
+        let path = format!("{folder}/{}.tf", provider.as_str());
         if tree.has_file(&template) {
-            let (old, new) = (tree.text(&path)?, tree.text(&template)?);
+            let old = tree.text(&path)?;
+            let new = tree.text(&template)?;
             if old != new {
                 changes.edit(&path, &old, new);
             }
@@ -74,7 +75,8 @@ impl Environment {
     /// Returns an error if the environment cannot have another region.
     pub(super) fn check_supports(&self, region: &str) -> Result<()> {
         if self.known_regions().is_none() {
-            let (path, environment) = (self.regions_file.path.clone(), self.name.clone());
+            let path = self.regions_file.path.clone();
+            let environment = self.name.clone();
             return Err(RegionError::OwnRegions { path, environment }.into());
         }
         let existing = self.regions()?;
@@ -165,7 +167,8 @@ impl Environment {
         let file = &self.values_file;
         let Some(regions) = file.object("regions") else { return Err(file.missing("object `regions`")) };
         let existing = self.regions()?;
-        let (name, role) = (&region.name, self.failover_role()?);
+        let name = &region.name;
+        let role = self.failover_role()?;
         // `terraform fmt` aligns entries of one line each.
         let has_long_entry = existing.iter().any(|entry| file.text[entry.value.clone()].contains('\n'));
         let longest = existing.iter().map(|entry| entry.name.len()).fold(name.len(), usize::max);

@@ -23,7 +23,8 @@ pub(super) fn describe(environment: &Environment, region: &Region) -> String {
 }
 
 fn steps(environment: &Environment, region: &Region) -> Vec<Step> {
-    let (name, provider_region) = (&region.name, &region.provider_region);
+    let name = &region.name;
+    let provider_region = &region.provider_region;
     let mut steps = Vec::new();
     let mut add = |instruction: String, commands: Vec<String>| steps.push(Step { instruction, commands });
     if region.provider == "aws" {

@@ -47,7 +47,8 @@ pub(super) fn check_name(name: &str) -> Result<()> {
 impl Region {
     /// Reads the module of the region if it exists, or else creates it from the template.
     pub(super) fn new(args: &NewRegionArgs, root: &Path, tree: &Tree, template: &ClusterSettings) -> Result<Self> {
-        let (name, provider) = (args.name.as_str(), args.provider.as_str());
+        let name = args.name.as_str();
+        let provider = args.provider.as_str();
         if !tree.has_folder(&format!("{TEMPLATE}/{provider}")) {
             return Err(RegionError::NoTemplate { provider, available: subfolders(tree, TEMPLATE) }.into());
         }
@@ -81,7 +82,8 @@ impl Region {
         let zones = variables.default_of("zones").and_then(Expression::as_array);
         let zones: Option<Vec<String>> =
             zones.and_then(|zones| zones.iter().map(|zone| Some(zone.as_str()?.to_owned())).collect());
-        let (provider_region, replica_region) = (string("provider_region")?, string("backup_replica_region")?);
+        let provider_region = string("provider_region")?;
+        let replica_region = string("backup_replica_region")?;
         let zones = if args.provider == Provider::DigitalOcean { Some(vec![provider_region.clone()]) } else { zones };
         let zones = zones.ok_or_else(|| variables.missing("list as the default of `zones`"))?;
         let aws_region = if args.provider == Provider::Aws { provider_region.clone() } else { string("aws_region")? };
@@ -96,12 +98,14 @@ impl Region {
                 return Err(RegionError::RegionDiffers { option, value, path: variables.path.clone(), existing }.into());
             }
         }
-        let (name, provider) = (args.name.clone(), args.provider.as_str());
+        let name = args.name.clone();
+        let provider = args.provider.as_str();
         Ok(Region { name, provider, provider_region, zones, aws_region, replica_region, new_files: Vec::new() })
     }
 
     fn from_template(args: &NewRegionArgs, root: &Path, tree: &Tree, folder: &str) -> Result<Self> {
-        let (name, provider) = (args.name.as_str(), args.provider.as_str());
+        let name = args.name.as_str();
+        let provider = args.provider.as_str();
         let provider_region = choose_region(name, args.provider, "provider-region", args.provider_region.as_deref())?;
         let zones = choose_zones(args.provider, &args.zones, &provider_region)?;
         let aws_region = match args.provider {

@@ -51,7 +51,9 @@ fn format_waived(out: &mut String, findings: &[Finding]) {
         let Some(first) = group.first() else { continue };
         let count = if group.len() == 1 { String::new() } else { format!(" {} findings", group.len()) };
         let reason = first.waiver.as_deref().unwrap_or_default();
-        let (location, rule, object) = (&first.location, first.rule, &first.object);
+        let location = &first.location;
+        let rule = first.rule;
+        let object = &first.object;
         let line = format!("{}:{}: {rule}: {object}: waived{count}: {reason}{}", location.file, location.line, clusters(first));
         let _ = writeln!(out, "{}", escape_line(&line));
     }

@@ -25,7 +25,8 @@ pub(super) fn find(
 ) -> Result<FleetSchemas> {
     let downloaded = folder.filter(|folder| folder.is_downloaded());
     let mut read: BTreeMap<Locations, Rc<ClusterSchemas>> = BTreeMap::new();
-    let (mut schemas, mut missing) = (Vec::new(), BTreeSet::new());
+    let mut schemas = Vec::new();
+    let mut missing = BTreeSet::new();
     for cluster in clusters {
         let pins = pins_of(cluster, settings);
         missing.extend(pins.iter().filter(|pin| downloaded.is_some_and(|folder| !folder.has(pin))).map(Pin::title));

@@ -57,7 +57,8 @@ fn printf(format: &str, values: &[Value]) -> Result<String> {
         out.push_str(before);
         let flags = after.len() - after.trim_start_matches(['-', '0']).len();
         let digits = after[flags..].len() - after[flags..].trim_start_matches(|letter: char| letter.is_ascii_digit()).len();
-        let (flags, width) = (&after[..flags], after[flags..flags + digits].parse().unwrap_or(0));
+        let width = after[flags..flags + digits].parse().unwrap_or(0);
+        let flags = &after[..flags];
         let verb = after[flags.len() + digits..].chars().next();
         rest = &after[flags.len() + digits + verb.map_or(0, char::len_utf8)..];
         let is_plain = flags.is_empty() && digits == 0;

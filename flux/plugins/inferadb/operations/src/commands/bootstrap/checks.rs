@@ -36,7 +36,8 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
 
     let step = Step::start("Checking the account");
     deployment.check_credentials(run.first_cluster()?).await?;
-    let (mut accounts, mut without_flux) = (Vec::new(), Vec::new());
+    let mut accounts = Vec::new();
+    let mut without_flux = Vec::new();
     for cluster in &run.clusters {
         let account = deployment.account(cluster).await?;
         let exists = account.has_cluster(cluster);
@@ -79,7 +80,8 @@ pub(super) async fn run(run: &Run<'_>) -> Result<Checked> {
 
 async fn tools(run: &Run<'_>) -> Result<()> {
     const HELM: &str = "Install Helm 4: https://helm.sh/docs/intro/install/";
-    let (tool, is_on_docker) = (&run.deployment.tool, run.deployment.is_on_docker());
+    let tool = &run.deployment.tool;
+    let is_on_docker = run.deployment.is_on_docker();
     let mut found = format!("{} {}", tool.name, tool.version);
     let needs_flux = run.includes(Phase::Flux);
     for (program, is_needed, next) in [

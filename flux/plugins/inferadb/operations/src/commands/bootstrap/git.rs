@@ -65,7 +65,8 @@ pub(crate) fn require_git_token() -> Result<()> {
 }
 
 async fn read_as_flux(url: &str, reference: &str, (username, token): (String, Secret)) -> Result<Option<String>> {
-    let (own_url, reference) = (url.to_owned(), reference.to_owned());
+    let own_url = url.to_owned();
+    let reference = reference.to_owned();
     let access = blocking(move || Ok(remote::git_access(&own_url, &reference, &username, token.expose())?)).await?;
     let access = access.ok_or_else(|| {
         Error::new(format!("the token cannot read {url}"))

@@ -47,7 +47,8 @@ impl InfrastructurePlan {
 
 pub(super) async fn plan(run: &Run<'_>, account: &Account) -> Result<Plans> {
     let deployment = run.deployment;
-    let (workspace, environment) = (&deployment.workspace, &deployment.environment);
+    let workspace = &deployment.workspace;
+    let environment = &deployment.environment;
     let step = Step::start("Planning");
     let folder = environment.account_folder();
     let state = folder.as_ref().map(|folder| workspace.in_copy(folder).join("terraform.tfstate"));
@@ -140,7 +141,8 @@ pub(super) async fn apply(run: &Run<'_>, planned: InfrastructurePlan) -> Result<
         delegation::wait(run, domain, &zone).await?;
     }
     let names = run.clusters.iter().map(|cluster| cluster.name.as_str()).collect::<Vec<_>>().join(" and ");
-    let (terraform, step) = (deployment.infrastructure(), Step::start(format!("Applying {names}")));
+    let terraform = deployment.infrastructure();
+    let step = Step::start(format!("Applying {names}"));
     let plan = if let InfrastructurePlan::Ready(plan) = planned {
         plan
     } else {

@@ -63,7 +63,8 @@ pub(super) async fn prepare(run: &Run<'_>) -> Result<Secrets> {
 /// Fails if a cluster has a master key that the store has lost. external-secrets would overwrite that last copy with a new one.
 async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
     const SECRET: &str = "control-master-key";
-    let (deployment, name) = (run.deployment, store.name("control"));
+    let deployment = run.deployment;
+    let name = store.name("control");
     for cluster in deployment.clusters()? {
         if !deployment.account(cluster).await?.has_cluster(cluster) {
             continue;
@@ -86,7 +87,8 @@ async fn check_no_master_key(run: &Run<'_>, store: &SecretStore) -> Result<()> {
 }
 
 fn need(run: &Run<'_>, key: &str) -> Result<Need> {
-    let (environment, values) = (&run.deployment.environment, &run.deployment.values);
+    let environment = &run.deployment.environment;
+    let values = &run.deployment.values;
     let (need, is_used) = match key {
         // DigitalOcean has no routers, but the region of a drill may.
         "tailscale-router" if run.deployment.clusters()?.iter().all(|cluster| cluster.provider_type == "digitalocean") => {
@@ -106,7 +108,8 @@ fn need(run: &Run<'_>, key: &str) -> Result<Need> {
 
 /// Returns the value of a new key, or `None` if the user leaves out an optional one.
 async fn collect(run: &Run<'_>, store: &SecretStore, entry: &Entry, asked: &[&str], need: Need) -> Result<Option<Properties>> {
-    let (environment, values) = (&run.deployment.environment, &run.deployment.values);
+    let environment = &run.deployment.environment;
+    let values = &run.deployment.values;
     if entry.key == "etcd-snapshots" {
         let properties = |bucket| {
             [("bucket", bucket), ("region", store.region())].map(|(name, value)| (name.to_owned(), value.to_owned().into()))

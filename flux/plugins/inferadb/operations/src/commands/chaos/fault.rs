@@ -54,7 +54,8 @@ impl Fault {
     }
 
     pub(super) async fn zone(region: &Region, wanted: Option<&str>) -> Result<Self> {
-        let (nodes, pods) = (region.api.list(kinds::NODE, None).await?, region.api.list(kinds::POD, Some(NAMESPACE)).await?);
+        let nodes = region.api.list(kinds::NODE, None).await?;
+        let pods = region.api.list(kinds::POD, Some(NAMESPACE)).await?;
         let zone_of = |pod: &Object| {
             nodes.iter().find(|node| Some(node.name()) == pod.text("/spec/nodeName"))?.label("topology.kubernetes.io/zone")
         };
@@ -83,7 +84,8 @@ impl Fault {
     /// Injects the fault, and returns how long it lasts.
     pub(super) async fn inject(&self, region: &Region, duration: Duration) -> Result<Duration> {
         if let Self::Process { id } = self {
-            let (container, kill) = (Container { label: (PROCESS_LABEL, id), ..SERVER }, ["pkill", "-KILL", "-x", "fdbserver"]);
+            let container = Container { label: (PROCESS_LABEL, id), ..SERVER };
+            let kill = ["pkill", "-KILL", "-x", "fdbserver"];
             return region.api.exec(container, &kill, Duration::from_secs(10)).await.map(|_| Duration::ZERO);
         }
         let namespace = self.namespace();
@@ -121,8 +123,8 @@ impl Fault {
 
     async fn label_pods(&self, region: &Region, value: Option<&str>) -> Result<()> {
         let Self::Zone { pods, .. } = self else { return Ok(()) };
-        let (existing, patch) =
-            (region.api.list(kinds::POD, Some(NAMESPACE)).await?, json!({ "metadata": { "labels": { CHAOS_LABEL: value } } }));
+        let existing = region.api.list(kinds::POD, Some(NAMESPACE)).await?;
+        let patch = json!({ "metadata": { "labels": { CHAOS_LABEL: value } } });
         for pod in existing.iter().filter(|pod| pods.iter().any(|name| name == pod.name())) {
             region.api.patch(kinds::POD, Some(NAMESPACE), pod.name(), &patch).await?;
         }

@@ -60,7 +60,8 @@ impl<'a> Watch<'a> {
     }
 
     pub(super) async fn run(&self, fault: &Fault, duration: Duration) -> Result<Outcome> {
-        let (step, is_over) = (Step::start(fault.describe(duration)), Cell::new(false));
+        let step = Step::start(fault.describe(duration));
+        let is_over = Cell::new(false);
         let experiment = async {
             let recovery = self.inject_and_recover(fault, duration, &step).await;
             is_over.set(true);
@@ -83,7 +84,8 @@ impl<'a> Watch<'a> {
         let ends_by_itself = |error: Error| error.next("The cluster ends the fault after its duration.");
         sleep(fault.inject(self.region, duration).await.map_err(ends_by_itself)?).await;
         fault.undo(self.region).await.map_err(ends_by_itself)?;
-        let (database, ended) = (self.region.database(), Instant::now());
+        let database = self.region.database();
+        let ended = Instant::now();
         let cut_until = if matches!(fault, Fault::Partition | Fault::Tailscale) { Some(database.now().await?) } else { None };
         let recovered = wait_until(step, self.timeout, async || {
             database.commit().await?;
@@ -99,7 +101,8 @@ impl<'a> Watch<'a> {
     }
 
     async fn longest_pause(&self, is_over: &Cell<bool>) -> Duration {
-        let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
+        let mut last = Instant::now();
+        let mut longest = Duration::ZERO;
         while !is_over.get() {
             let has_committed = self.region.database().commit().await.is_ok();
             longest = longest.max(last.elapsed());
@@ -113,7 +116,9 @@ impl<'a> Watch<'a> {
 
     /// Returns how many tests ran, and how many failed.
     async fn smoke_tests(&self, is_over: &Cell<bool>, step: &Step) -> (u32, u32) {
-        let (mut all, mut failed, mut next) = (0, 0, Instant::now() + Duration::from_secs(2));
+        let mut all = 0;
+        let mut failed = 0;
+        let mut next = Instant::now() + Duration::from_secs(2);
         while !is_over.get() {
             if Instant::now() >= next {
                 all += 1;

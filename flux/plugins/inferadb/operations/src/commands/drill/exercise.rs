@@ -24,7 +24,8 @@ impl Exercise<'_> {
     pub(super) async fn run(&self) -> Result<(Duration, Duration)> {
         // An interrupted drill has measured nothing, so it starts again from the beginning.
         self.return_home().await?;
-        let (home, away) = (self.home, Region::connect(self.away).await?);
+        let home = self.home;
+        let away = Region::connect(self.away).await?;
         let step = Step::start(format!("Waiting for the database and the gateway of {}", away.name()));
         let there = wait_until(&step, self.timeout, async || {
             away.state().await?;
@@ -32,7 +33,8 @@ impl Exercise<'_> {
                 .await
                 .map_or_else(|error| Poll::Pending(error.problem().to_owned()), Poll::Done))
         });
-        let (there, here) = (there.await?, Target::of(&home.cluster, self.endpoint).await?);
+        let there = there.await?;
+        let here = Target::of(&home.cluster, self.endpoint).await?;
         drop(step);
         self.await_service(&here).await?;
         self.replicate(home, &away).await?;
@@ -67,7 +69,8 @@ impl Exercise<'_> {
 
     /// Makes staging's own region the active one, from any point of a drill and without loss.
     async fn return_home(&self) -> Result<()> {
-        let (home, state) = (self.home, self.home.state().await?);
+        let home = self.home;
+        let state = self.home.state().await?;
         let is_active = home.assignment().await?.role == Role::Active;
         match &state.operation {
             None if is_active && !state.is_locked => return Ok(()),

@@ -64,7 +64,8 @@ pub(crate) async fn run(args: &DrillArgs) -> Result<Status> {
     let (home, away) = regions(&deployment)?;
     let infrastructure = Infrastructure::open(&deployment, &away.region).await?;
     let home = Region::connect(home).await?;
-    let (environment, timeout) = (&deployment.environment, args.common.timeout);
+    let environment = &deployment.environment;
+    let timeout = args.common.timeout;
     let exercise = Exercise { environment, home: &home, away, endpoint: &args.target, timeout };
     if !args.clean_up && !infrastructure.is_ours().await {
         infrastructure.check_unchanged().await?;

@@ -83,7 +83,8 @@ pub(super) async fn run(args: &ListArgs) -> Result<Status> {
 }
 
 async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<List> {
-    let (store, clusters) = (SecretStore::new(provider, fleet, environment)?, fleet.environment(environment)?);
+    let store = SecretStore::new(provider, fleet, environment)?;
+    let clusters = fleet.environment(environment)?;
     let (stored, sites) = tokio::join!(store.list(), Site::read_all(provider, &clusters));
     let mut errors = Vec::new();
     let stored = match stored {
@@ -99,7 +100,8 @@ async fn read(provider: &Provider, fleet: &Fleet, environment: &str) -> Result<L
         .collect();
     for site in sites.iter().filter_map(|site| site.as_ref().map_err(|error| errors.push(error.to_string())).ok()) {
         for key in site.inventory.keys() {
-            let (entry, consumers) = (entries.entry(key.to_owned()).or_default(), site.inventory.consumers(key, |_| true));
+            let entry = entries.entry(key.to_owned()).or_default();
+            let consumers = site.inventory.consumers(key, |_| true);
             entry.copies.extend(consumers.secrets());
             entry.workloads.extend(consumers.workloads());
         }

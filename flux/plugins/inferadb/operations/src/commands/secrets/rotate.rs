@@ -203,7 +203,8 @@ impl Rollout<'_> {
     }
 
     async fn smoke(&self, target: &Target) -> Result<Outcome> {
-        let (step, started) = (Step::start("Running the smoke test"), Instant::now());
+        let step = Step::start("Running the smoke test");
+        let started = Instant::now();
         loop {
             let outcome = smoke::run(target, &step).await?;
             let Some(failure) = outcome.failure() else {

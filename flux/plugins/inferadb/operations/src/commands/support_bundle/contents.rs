@@ -80,7 +80,8 @@ impl<'a> Collector<'a> {
     /// Adds a file for each kind, and returns the pods.
     pub(super) async fn add_objects(&mut self, secrets: &[Object]) -> Result<Vec<Object>> {
         self.add_list(kinds::SECRET, secrets).await?;
-        let (api, deadline) = (self.api, self.deadline);
+        let api = self.api;
+        let deadline = self.deadline;
         let list = async |kind: &Kind| (*kind, before(deadline, api.list(*kind, None)).await);
         let mut lists = stream::iter(KINDS).map(list).buffered(CONCURRENT_REQUESTS);
         let mut pods = Vec::new();
@@ -121,7 +122,8 @@ impl<'a> Collector<'a> {
     }
 
     pub(super) async fn add_logs(&mut self, pods: &[Object], lines: u32) {
-        let (api, deadline) = (self.api, self.deadline);
+        let api = self.api;
+        let deadline = self.deadline;
         let read = async |(name, path): (String, String)| {
             // Without timestamps, which would split a secret of several lines.
             let log = before(deadline, api.read(&format!("{path}&tailLines={lines}&limitBytes={MAX_LOG_BYTES}"))).await;

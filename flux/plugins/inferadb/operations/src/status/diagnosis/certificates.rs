@@ -39,7 +39,8 @@ pub(super) fn diagnose(snapshot: &Snapshot, status: &mut ClusterStatus) {
         overdue: Some(time.saturating_sub(CA_NOTICE)),
         advice: "Run `flux inferadb secrets rotate foundationdb-ca`",
     });
-    let (expiries, now) = (managed.chain(ca).collect::<Vec<_>>(), OffsetDateTime::now_utc());
+    let expiries = managed.chain(ca).collect::<Vec<_>>();
+    let now = OffsetDateTime::now_utc();
     for Expiry { subject, time, overdue, advice } in &expiries {
         if *time <= now {
             status.error(subject, format!("expired {} ago. {advice}", short(since(*time))));

@@ -83,9 +83,11 @@ fn cause(pod: &Object) -> Option<String> {
 }
 
 fn container_failure(container: &Value) -> Option<String> {
-    let (name, state) = (container["name"].as_str()?, &container["state"]);
+    let name = container["name"].as_str()?;
+    let state = &container["state"];
     let exit = |end: &Value| {
-        let (code, restarts) = (end["exitCode"].as_i64().filter(|code| *code != 0)?, &container["restartCount"]);
+        let code = end["exitCode"].as_i64().filter(|code| *code != 0)?;
+        let restarts = &container["restartCount"];
         Some(format!("container {name} exits with code {code} ({}), {restarts} restarts", end["reason"].as_str()?))
     };
     match state["waiting"]["reason"].as_str() {

@@ -17,7 +17,8 @@ fn lose_a_zone(world: &World, mode: &str) {
         r#".cluster.processes[] | select(any(.roles[]; .role == "cluster_controller")).locality.zoneid[5:] | tonumber % 3"#;
     let script = format!("fdbcli --exec 'status json' | sed -n '/^{{/,$p' | jq '{filter}'");
     let zone = nyc1.pod("fdb-status").unwrap().exec("foundationdb", &["sh", "-c", &script]).stdout;
-    let (servers, first) = (nyc1.select(&format!("zone=zone-{}", String::from_utf8_lossy(&zone).trim())), world.commits().len());
+    let servers = nyc1.select(&format!("zone=zone-{}", String::from_utf8_lossy(&zone).trim()));
+    let first = world.commits().len();
     assert_eq!(servers.len() * 3, nyc1.servers().len());
     for server in &servers {
         server.signal("KILL", None);

@@ -13,7 +13,8 @@ use super::world::{Commit, ONE_SERVER, Region, World, keys, printed, record_stat
 #[ignore = "needs FoundationDB"]
 fn a_planned_failover_and_the_way_back_lose_nothing() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else { return };
-    let (nyc1, sfo1) = (&world.regions[0], &world.regions[1]);
+    let nyc1 = &world.regions[0];
+    let sfo1 = &world.regions[1];
     world.record("no-copy", "failover production --to sfo1 --yes").exits(2).says("nothing replicates into it");
     world.record("new-standby", "failback production --yes").exits(0);
     let agents = sfo1.pod("dr-agent").unwrap();
@@ -29,7 +30,8 @@ fn a_planned_failover_and_the_way_back_lose_nothing() {
     world.run("failback production --yes").exits(0).hides(&["Delete all data"]);
 
     // `fdbdr switch` dies with both databases locked, where it cannot resume by itself.
-    let (agents, back) = (nyc1.pod("dr-agent").unwrap(), "failover production --to nyc1 --yes");
+    let agents = nyc1.pod("dr-agent").unwrap();
+    let back = "failover production --to nyc1 --yes";
     agents.signal("STOP", Some("reverse-agent"));
     std::thread::scope(|scope| {
         scope.spawn(|| {
@@ -52,7 +54,8 @@ fn a_planned_failover_and_the_way_back_lose_nothing() {
 #[ignore = "needs FoundationDB"]
 fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else { return };
-    let (nyc1, sfo1) = (&world.regions[0], &world.regions[1]);
+    let nyc1 = &world.regions[0];
+    let sfo1 = &world.regions[1];
     world.run("failback production --yes").exits(0);
     wait_until("the agents report", || {
         sfo1.is("fdb_dr_complete_copy") && nyc1.is("fdb_dr_lag_seconds") && nyc1.is("fdb_backup_restorable")
@@ -92,7 +95,8 @@ fn after_a_cut_link_the_alert_fires_and_the_stated_loss_is_a_bound() {
 #[ignore = "needs FoundationDB"]
 fn a_lost_region_that_returns_does_not_serve() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else { return };
-    let (nyc1, sfo1) = (&world.regions[0], &world.regions[1]);
+    let nyc1 = &world.regions[0];
+    let sfo1 = &world.regions[1];
     world.run("failback production --yes").exits(0);
     wait_until("the standby has confirmed", || {
         !nyc1.fdbcli(r"option on READ_SYSTEM_KEYS; get \xff\x02/inferadb/standby").contains("not found")
@@ -114,7 +118,8 @@ fn a_lost_region_that_returns_does_not_serve() {
     // It has not fetched the commit, and the public name does not tell it about the promotion.
     world.are_services_down.store(true, SeqCst);
     nyc1.boot(|| {});
-    let (status, gate) = (nyc1.pod("fdb-status").unwrap(), nyc1.pod("region-gate").unwrap());
+    let status = nyc1.pod("fdb-status").unwrap();
+    let gate = nyc1.pod("region-gate").unwrap();
     wait_until("its database answers", || status.read("public/database") == "unconfirmed");
     let checks = gate.read("gate.log").lines().count();
     wait_until("the gate has checked twice", || gate.read("gate.log").lines().count() > checks + 1 || !nyc1.gate().is_empty());
@@ -130,7 +135,8 @@ fn a_lost_region_that_returns_does_not_serve() {
 #[ignore = "needs FoundationDB"]
 fn a_removed_standby_looks_current_but_is_not_promoted() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else { return };
-    let (nyc1, sfo1) = (&world.regions[0], &world.regions[1]);
+    let nyc1 = &world.regions[0];
+    let sfo1 = &world.regions[1];
     world.run("failback production --yes").exits(0);
     world.is_cut.store(true, SeqCst);
     world.await_commits();

@@ -18,7 +18,9 @@ fn choose_time(world: &World) -> String {
 
 /// Checks that of the first `count` commits, a database has none after the time, and all until two seconds before it.
 fn assert_data_as_of(world: &World, region: &Region, time: &str, count: usize) {
-    let (time, keys, commits) = (OffsetDateTime::parse(time, &Rfc3339).unwrap(), keys(region), world.commits());
+    let time = OffsetDateTime::parse(time, &Rfc3339).unwrap();
+    let keys = keys(region);
+    let commits = world.commits();
     let (kept, removed) = commits[..count].split_at(commits.iter().take_while(|commit| keys.contains(&commit.key)).count());
     println!("RESULT restored {} of {count} commits, until {:.2} before the time", kept.len(), time - removed[0].acknowledged);
     assert!(removed.iter().all(|commit| !keys.contains(&commit.key)), "the data must be that of one moment");
@@ -29,9 +31,11 @@ fn assert_data_as_of(world: &World, region: &Region, time: &str, count: usize) {
 #[ignore = "needs FoundationDB"]
 fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     let Some(world) = World::start("production", &[ONE_SERVER]) else { return };
-    let (nyc1, time) = (&world.regions[0], choose_time(world));
+    let nyc1 = &world.regions[0];
+    let time = choose_time(world);
     world.run(&format!("restore prod-nyc1 --to {time} --dry-run")).exits(0);
-    let (count, before) = (world.commits().len(), keys(nyc1));
+    let count = world.commits().len();
+    let before = keys(nyc1);
     let run = world.record("restore", &format!("restore prod-nyc1 --to {time} --yes")).exits(0);
     assert_data_as_of(world, nyc1, &time, count);
     let undo = format!("{} --yes", run.stdout.rsplit_once("`flux inferadb ").unwrap().1.split_once('`').unwrap().0);
@@ -56,7 +60,8 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
     world.run("restore prod-nyc1 --abort --yes").exits(2).says("is already restored");
     world.await_commits();
     world.run(&undo).exits(0);
-    let (commits, after) = (world.commits(), keys(nyc1));
+    let commits = world.commits();
+    let after = keys(nyc1);
     assert!(after.is_superset(&before));
     assert!(commits[count..].iter().all(|commit| after.contains(&commit.key)), "a resumed restore must keep new commits");
 
@@ -76,7 +81,9 @@ fn a_restore_has_the_data_of_its_time_and_can_be_undone() {
 #[ignore = "needs FoundationDB"]
 fn a_new_cluster_restores_the_replica_of_a_lost_region() {
     let Some(world) = World::start("production", &[ONE_SERVER; 2]) else { return };
-    let (nyc1, sfo1, time) = (&world.regions[0], &world.regions[1], choose_time(world));
+    let nyc1 = &world.regions[0];
+    let sfo1 = &world.regions[1];
+    let time = choose_time(world);
     nyc1.lose_power();
     let count = world.commits().len();
     world.fork.workspace.shell("cp -a nyc1/s3/test-production-nyc1-fdb-backup sfo1/s3/test-production-nyc1-fdb-backup-replica");

@@ -44,7 +44,9 @@ pub(super) struct Cluster {
 
 impl Cluster {
     pub(super) fn start() -> Self {
-        let (workspace, folder, runtime) = (Workspace::new(), tempfile::tempdir().unwrap(), Runtime::new().unwrap());
+        let workspace = Workspace::new();
+        let folder = tempfile::tempdir().unwrap();
+        let runtime = Runtime::new().unwrap();
         let tokens = workspace.write("tokens.csv", &format!("{ADMIN_TOKEN},admin,admin,system:masters\n"));
         let options = [("token-auth-file", tokens.to_str().unwrap()), ("disable-admission-plugins", "ServiceAccount")];
         let mut server = ApiServer::start(folder, &options);

@@ -87,7 +87,8 @@ impl Controllers<'_> {
     /// Only when it is asked to: the interval of an hour does not pass.
     fn copy_secrets(&self, history: &mut History) {
         for external_secret in self.cluster.list(kinds::EXTERNAL_SECRET) {
-            let (name, request) = (external_secret.qualified_name(), &external_secret.0["metadata"]["annotations"]["force-sync"]);
+            let name = external_secret.qualified_name();
+            let request = &external_secret.0["metadata"]["annotations"]["force-sync"];
             if history.synchronized.insert(name.clone(), request.clone()).as_ref() == Some(request) {
                 continue;
             }

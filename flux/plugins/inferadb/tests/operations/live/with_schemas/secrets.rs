@@ -82,8 +82,10 @@ fn stored(workspace: &Workspace, key: &str) -> Value {
 #[test]
 #[ignore = "needs etcd, kube-apiserver, schemas and openssl"]
 fn lists_and_rotates_keys() {
-    let (cluster, services) = (Cluster::start(), Services::start(PUBLIC_NAME, "nyc1"));
-    let (workspace, controllers) = (&cluster.workspace, deploy(&cluster));
+    let cluster = Cluster::start();
+    let services = Services::start(PUBLIC_NAME, "nyc1");
+    let workspace = &cluster.workspace;
+    let controllers = deploy(&cluster);
     let run = |arguments: &str| {
         controllers.history.lock().unwrap().restarts.clear();
         controllers.during(|| Run::of(&mut rotate(workspace, &services, arguments))).hides(&SECRET)
@@ -155,8 +157,10 @@ fn accepts(workspace: &Workspace, verifier: &Identity, peer: &Identity) -> bool 
 #[test]
 #[ignore = "needs etcd, kube-apiserver, schemas and openssl"]
 fn all_pods_trust_each_other_while_the_ca_is_rotated() {
-    let (cluster, services) = (Cluster::start(), Services::start(PUBLIC_NAME, "nyc1"));
-    let (workspace, controllers) = (&cluster.workspace, deploy(&cluster));
+    let cluster = Cluster::start();
+    let services = Services::start(PUBLIC_NAME, "nyc1");
+    let workspace = &cluster.workspace;
+    let controllers = deploy(&cluster);
     let old = controllers.history.lock().unwrap().running["fdb-storage-1"].clone();
     let command = || rotate(workspace, &services, "foundationdb-ca --yes --timeout 2m");
 

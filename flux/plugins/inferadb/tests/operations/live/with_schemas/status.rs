@@ -110,7 +110,8 @@ fn faults_of_the_database(cluster: &Cluster) {
 }
 
 fn faults_of_monitoring(cluster: &Cluster) {
-    let (service, name) = (Kind::new("v1", "Service", "services"), "monitoring/prometheus-operated");
+    let service = Kind::new("v1", "Service", "services");
+    let name = "monitoring/prometheus-operated";
     cluster.put(kinds::NAMESPACE, "monitoring", json!({}));
     cluster.put(service, name, json!({ "spec": { "clusterIP": "None", "ports": [{ "name": "http-web", "port": 9090 }] } }));
     cluster.put(Kind::new("v1", "Endpoints", "endpoints"), name, json!({}));

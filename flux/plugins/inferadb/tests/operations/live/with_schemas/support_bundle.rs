@@ -19,7 +19,8 @@ fn unpack(cluster: &Cluster, file: &str) -> BTreeMap<String, String> {
     assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(file));
     let read = |mut entry: tar::Entry<'_, _>| {
-        let (path, mut text) = (entry.path().unwrap().display().to_string(), String::new());
+        let path = entry.path().unwrap().display().to_string();
+        let mut text = String::new();
         entry.read_to_string(&mut text).unwrap();
         (path.split_once('/').unwrap().1.to_owned(), text)
     };

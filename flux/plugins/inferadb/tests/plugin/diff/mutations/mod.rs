@@ -15,7 +15,8 @@ use generate::{Effect, VALUE};
 #[ignore = "needs kustomize"]
 fn accounts_for_each_file_of_a_fleet() {
     let seed = seed(1);
-    let (mut random, repo) = (Random::new(seed), Repo::new(&[]));
+    let mut random = Random::new(seed);
+    let repo = Repo::new(&[]);
     let files = generate::fleet(&mut random, &repo);
     let diff = || repo.run(&["diff", "HEAD", "--exit-code", "--output", "markdown"]);
     let unchanged = diff();
@@ -57,7 +58,8 @@ fn accounts_for_each_file_of_a_fleet() {
 #[ignore = "needs kustomize and flux-oracle"]
 fn reports_whatever_changes_the_result_of_flux() {
     let seed = seed(1);
-    let (mut random, repo) = (Random::new(seed), Repo::new(&[]));
+    let mut random = Random::new(seed);
+    let repo = Repo::new(&[]);
     let cases = generated::cases(seed, 30, &repo);
     repo.commit();
     let flux = || {

@@ -82,7 +82,8 @@ fn flux_reaches_the_api_server_dns_and_git() {
 #[ignore = "needs kustomize, helm, charts and network-oracle"]
 fn flux_works_whichever_policy_arrives_first() {
     for cluster in cluster::all() {
-        let (policies, required) = (cluster::policies(cluster), flux_connections(cluster));
+        let policies = cluster::policies(cluster);
+        let required = flux_connections(cluster);
         let can_affect_flux =
             |policy: &&Value| ["", "flux-system", "kube-system"].contains(&text(&policy["metadata"]["namespace"]));
         for policy in policies.iter().filter(can_affect_flux) {
@@ -94,7 +95,8 @@ fn flux_works_whichever_policy_arrives_first() {
 
 /// Returns the pods and ports behind a reference to a Service, as webhooks and APIServices have it.
 fn backends<'c>(cluster: &'c Cluster, reference: &Value) -> Vec<(&'c Pod, u16)> {
-    let (namespace, name) = (text(&reference["namespace"]), text(&reference["name"]));
+    let namespace = text(&reference["namespace"]);
+    let name = text(&reference["name"]);
     let service = &cluster.object("Service", namespace, name)["spec"];
     let number = reference["port"].as_u64().unwrap_or(443);
     let port = items(&service["ports"]).find(|port| port["port"] == number).unwrap();
@@ -152,7 +154,8 @@ fn foundationdb_pods_reach_the_api_server_and_dns() {
 }
 
 fn scrapes(cluster: &Cluster, monitor: &Value) -> Vec<Connection> {
-    let (spec, namespace) = (&monitor["spec"], &monitor["metadata"]["namespace"]);
+    let spec = &monitor["spec"];
+    let namespace = &monitor["metadata"]["namespace"];
     let is_in_scope = |pod: &&Pod| match spec["namespaceSelector"]["matchNames"].as_array() {
         Some(names) => names.iter().any(|name| *name == pod.namespace),
         None => spec["namespaceSelector"]["any"] == true || *namespace == pod.namespace,

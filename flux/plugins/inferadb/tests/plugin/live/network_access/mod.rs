@@ -86,7 +86,8 @@ fn change_policy(cluster: &Cluster, namespace: &str, name: &str, change: impl Fn
 #[test]
 #[ignore = "needs kustomize, helm, charts and network-oracle"]
 fn a_removed_rule_and_a_widened_rule_are_noticed() {
-    let (table, cluster) = (Table::read(), cluster::named("dev-local"));
+    let table = Table::read();
+    let cluster = cluster::named("dev-local");
 
     let removed = change_policy(cluster, "envoy-gateway-system", "valkey", |policy| policy["spec"]["ingress"] = json!([]));
     let expected =

@@ -9,7 +9,8 @@ use super::{items, text};
 pub(crate) fn pods(cluster: &Cluster) -> Vec<Pod> {
     let mut pods = vec![coredns()];
     for object in &cluster.objects {
-        let (namespace, name) = (text(&object["metadata"]["namespace"]), text(&object["metadata"]["name"]));
+        let namespace = text(&object["metadata"]["namespace"]);
+        let name = text(&object["metadata"]["name"]);
         let spec = &object["spec"];
         match text(&object["kind"]) {
             "Canary" => pods.push(primary(cluster, namespace, spec)),

@@ -62,14 +62,16 @@ fn expand(name: &str, cluster: &Cluster) -> Vec<(String, bool)> {
 
 impl Row {
     fn applies_to(&self, cluster: &Cluster) -> bool {
-        let (environment, cloud) = (cluster.setting("ENVIRONMENT"), cluster.setting("PROVIDER_TYPE"));
+        let environment = cluster.setting("ENVIRONMENT");
+        let cloud = cluster.setting("PROVIDER_TYPE");
         let is_match = |place: &String| place == environment || place == cloud || *place == format!("{environment} on {cloud}");
         self.places.is_empty() || self.places.iter().any(is_match)
     }
 
     fn connections(&self, cluster: &Cluster, scanned: &BTreeSet<Port>) -> Vec<Connection> {
         let endpoints = |names: &[String]| -> Vec<_> { names.iter().flat_map(|name| expand(name, cluster)).collect() };
-        let (sources, destinations) = (endpoints(&self.from), endpoints(&self.to));
+        let sources = endpoints(&self.from);
+        let destinations = endpoints(&self.to);
         let ports: Vec<Port> = self.ports.iter().flat_map(|(first, last)| scanned.range(*first..=*last)).copied().collect();
         let mut connections = Vec::new();
         for (from, is_from_pod) in &sources {

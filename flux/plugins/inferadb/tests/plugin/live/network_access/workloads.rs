@@ -99,7 +99,8 @@ pub(crate) fn from_workload(object: &Value) -> Option<Pod> {
 fn stand_ins(release: &Value) -> Vec<Pod> {
     let file = "flux/plugins/inferadb/tests/plugin/live/network_access/stand_ins.yaml";
     let all: Value = serde_saphyr::from_str(&std::fs::read_to_string(repository().join(file)).unwrap()).unwrap();
-    let (namespace, name) = (text(&release["metadata"]["namespace"]), text(&release["metadata"]["name"]));
+    let namespace = text(&release["metadata"]["namespace"]);
+    let name = text(&release["metadata"]["name"]);
     let Some(workloads) = all[name].as_object() else {
         panic!(
             "The chart of HelmRelease {name} is not rendered. Add it to acceptance-tests/tools/charts, or its workloads to {file}."

@@ -39,7 +39,8 @@ impl State {
 
 /// Returns a cluster before and after some of its objects were replaced.
 pub(crate) fn change(random: &mut Random) -> [State; 2] {
-    let (before, other) = (state(random), state(random));
+    let before = state(random);
+    let other = state(random);
     let mut after = before.clone();
     let pairs = after.objects.iter_mut().zip(other.objects).chain(after.pods.iter_mut().zip(other.pods));
     for (object, replacement) in pairs {
@@ -163,8 +164,8 @@ fn kubernetes_spec(random: &mut Random) -> Value {
 }
 
 fn kubernetes_peer(random: &mut Random) -> Value {
-    let (pods, namespaces) =
-        (selector(random, &POD_KEYS, &[""]), selector(random, &["team", "kubernetes.io/metadata.name"], &[""]));
+    let pods = selector(random, &POD_KEYS, &[""]);
+    let namespaces = selector(random, &["team", "kubernetes.io/metadata.name"], &[""]);
     match random.below(4) {
         0 => json!({"podSelector": pods}),
         1 => json!({"namespaceSelector": namespaces}),

@@ -36,7 +36,9 @@ fn opens_and_closes_what_cilium_does() {
         requests.extend(states.iter().map(|state| request(state, lines.get(name.as_str()).map_or(&[], Vec::as_slice))));
     }
     let answers = test_support::oracle::ask("network-oracle", &requests);
-    let (mut compared, mut undecided, mut failures) = (0, 0, Vec::new());
+    let mut compared = 0;
+    let mut undecided = 0;
+    let mut failures = Vec::new();
     for (index, (name, states)) in cases.iter().enumerate() {
         // Cilium's own answer changes from run to run, so the plugin must say that it has none.
         if states.iter().flat_map(|state| &state.objects).any(is_ambiguous) && has_ambiguity_note(&output, name) {
@@ -51,8 +53,8 @@ fn opens_and_closes_what_cilium_does() {
         let theirs = changes(&answers[2 * index], &answers[2 * index + 1]);
         compared += theirs.len();
         if ours != theirs {
-            let (extra, missing): (Vec<_>, Vec<_>) =
-                (ours.difference(&theirs).take(5).collect(), theirs.difference(&ours).take(5).collect());
+            let extra: Vec<_> = ours.difference(&theirs).take(5).collect();
+            let missing: Vec<_> = theirs.difference(&ours).take(5).collect();
             let [before, after] = states.each_ref().map(State::manifests);
             failures.push(format!(
                 "{name}, seed {seed}\nonly ours: {extra:?}\nonly Cilium's: {missing:?}\nbefore:\n{before}after:\n{after}"
@@ -97,7 +99,8 @@ fn diff(cases: &BTreeMap<String, [State; 2]>) -> String {
 
 /// Returns the connections of each cluster.
 fn parse(output: &str) -> BTreeMap<&str, Vec<Line<'_>>> {
-    let (mut clusters, mut cluster) = (BTreeMap::<&str, Vec<Line<'_>>>::new(), "");
+    let mut clusters = BTreeMap::<&str, Vec<Line<'_>>>::new();
+    let mut cluster = "";
     for line in output.lines() {
         if let Some(name) = line.strip_prefix("cluster ") {
             cluster = name;

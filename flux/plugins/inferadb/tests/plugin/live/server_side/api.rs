@@ -91,7 +91,8 @@ impl Api {
     }
 
     fn collection(&self, object: &Value) -> Result<String, String> {
-        let (version, kind) = (object["apiVersion"].as_str().unwrap_or_default(), object["kind"].as_str().unwrap_or_default());
+        let version = object["apiVersion"].as_str().unwrap_or_default();
+        let kind = object["kind"].as_str().unwrap_or_default();
         let resource = self.resource(version, kind).ok_or_else(|| format!("unknown kind {kind} in {version}"))?;
         let root = if version.contains('/') { "apis" } else { "api" };
         Ok(match object["metadata"]["namespace"].as_str() {

@@ -50,7 +50,8 @@ impl Deletions<'_> {
     /// For an object that has another applier now. Flux labels an object with its Kustomization, and a Kustomization only prunes
     /// objects with its own label. So the object survives if the new one applies it first.
     pub(super) fn of_move(&self, old: AppliedObject<'_>, new: AppliedObject<'_>) -> Verdict {
-        let (from, loss) = (old.applier.id(), self.data.loss(old.object));
+        let from = old.applier.id();
+        let loss = self.data.loss(old.object);
         Verdict::from(match fate(old, self.before, self.after) {
             Fate::OrphanedWithApplier => ChangeKind::Conflicting(from),
             Fate::Deleted

@@ -87,7 +87,8 @@ pub(super) fn reconciled_first(old: &Applier, new: &Applier, after: &Side<'_>) -
 
 /// Follows `dependsOn` over any number of Kustomizations.
 fn depends_on(id: &str, dependency: &str, side: &Side<'_>) -> bool {
-    let (mut seen, mut pending) = (BTreeSet::new(), vec![id.to_owned()]);
+    let mut seen = BTreeSet::new();
+    let mut pending = vec![id.to_owned()];
     while let Some(id) = pending.pop() {
         let direct = side.appliers.get(&id).map(|applier| applier.depends_on()).unwrap_or_default();
         if direct.iter().any(|id| id == dependency) {

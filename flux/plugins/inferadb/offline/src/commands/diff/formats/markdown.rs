@@ -56,7 +56,9 @@ impl<'r> Entries<'r> {
             add_line(rank, line);
         }
         for change in &cluster.network.changes {
-            let (from, to, ports) = (code(&change.from), code(&change.to), escape_markdown(&change.ports));
+            let from = code(&change.from);
+            let to = code(&change.to);
+            let ports = escape_markdown(&change.ports);
             add_line(Rank::Summary, format!("- **{}** {from} → {to}: {ports}\n", change.effect.label()));
         }
         for note in &cluster.network.notes {
@@ -85,7 +87,8 @@ pub(super) fn format(report: &Report) -> String {
     let notes: String = notes.collect();
     // In the order of their first entries, so that data loss comes first.
     let mut sections: Vec<(&[&str], String)> = Vec::new();
-    let (mut length, mut omitted) = (out.len() + notes.len(), 0);
+    let mut length = out.len() + notes.len();
+    let mut omitted = 0;
     for entry in &entries {
         let section = sections.iter_mut().find(|(clusters, _)| *clusters == entry.clusters);
         let text = if section.is_some() { entry.text.clone() } else { heading(&entry.clusters) + &entry.text };
@@ -134,7 +137,11 @@ fn summary(report: &Report) -> String {
 }
 
 fn count(cluster: &ClusterChanges) -> [usize; 6] {
-    let (mut created, mut changed, mut moved, mut deleted, mut orphaned) = (0, 0, 0, 0, 0);
+    let mut created = 0;
+    let mut changed = 0;
+    let mut moved = 0;
+    let mut deleted = 0;
+    let mut orphaned = 0;
     for change in &cluster.objects {
         match change.kind {
             ChangeKind::Created => created += 1,

@@ -49,7 +49,8 @@ impl<'r> Inputs<'r> {
         if self.changed.is_empty() {
             return;
         }
-        let (old, new) = (readers::find(before), readers::find(after));
+        let old = readers::find(before);
+        let new = readers::find(after);
         self.read.extend(old.values().chain(new.values()).flat_map(|reader| reader.files.keys().cloned()));
         for title in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
             let pair = [old.get(title), new.get(title)];
@@ -111,7 +112,8 @@ impl<'r> Inputs<'r> {
     fn replaced_variables(&self, pair: Pair<'_, '_>, unknown: Unknown) -> Vec<String> {
         let is_replaced = |texts: [String; 2]| {
             let [old, new] = texts.each_ref().map(|text| text.split("${").skip(1).filter_map(|rest| rest.split('}').next()));
-            let (old, new): (Vec<&str>, Vec<&str>) = (old.collect(), new.collect());
+            let old: Vec<&str> = old.collect();
+            let new: Vec<&str> = new.collect();
             let (shorter, longer) = if old.len() <= new.len() { (old, new) } else { (new, old) };
             let mut longer = longer.into_iter();
             !shorter.into_iter().all(|expression| longer.any(|other| other == expression))

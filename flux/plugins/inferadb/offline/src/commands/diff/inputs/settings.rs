@@ -41,7 +41,8 @@ pub(super) fn changed((before, old): (&Side<'_>, &Object), (after, new): (&Side<
     }
     for reference in [&spec["postBuild"]["substituteFrom"], &spec["valuesFrom"]].into_iter().filter_map(Value::as_array).flatten()
     {
-        let (kind, name) = (reference["kind"].as_str().unwrap_or_default(), reference["name"].as_str().unwrap_or_default());
+        let kind = reference["kind"].as_str().unwrap_or_default();
+        let name = reference["name"].as_str().unwrap_or_default();
         if old_cluster.config.data(kind, new.namespace(), name) != new_cluster.config.data(kind, new.namespace(), name) {
             changed.push(format!("{kind} {}/{name}", new.namespace()));
         }

@@ -26,7 +26,8 @@ pub(in crate::commands::diff) fn add_submodules(
     if !revision.clusters.iter().any(checks_out) {
         return Ok(());
     }
-    let (old, new) = (list(repository, Some(old))?, list(repository, new)?);
+    let old = list(repository, Some(old))?;
+    let new = list(repository, new)?;
     for path in old.symmetric_difference(&new).map(|(path, _)| path).collect::<BTreeSet<_>>() {
         report.not_compared.push(NotCompared {
             subject: format!("submodule {path}"),

@@ -80,7 +80,8 @@ impl Update<'_> {
 
     /// Returns the fields that are immutable in the state that the object is in.
     fn conditional_fields(&self) -> Vec<&'static str> {
-        let (old, new) = (&self.old.0["spec"], &self.new.0["spec"]);
+        let old = &self.old.0["spec"];
+        let new = &self.new.0["spec"];
         let is_set = |value: &Value| normalize(value).is_some();
         let conditions: &[(&'static str, bool)] = match (self.new.group(), self.new.kind()) {
             ("", "ConfigMap" | "Secret") if self.old.0["immutable"] == true => {

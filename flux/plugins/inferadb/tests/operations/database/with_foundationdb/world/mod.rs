@@ -91,7 +91,9 @@ impl World {
 
     /// Plays Flux for the DR agents, Cilium, the Job controller and Route 53.
     fn play_controllers(&self) {
-        let (mut serving, mut has_zone_fault, mut job_started) = (0, false, None);
+        let mut serving = 0;
+        let mut has_zone_fault = false;
+        let mut job_started = None;
         loop {
             std::thread::sleep(Duration::from_millis(200));
             for region in &self.regions {
@@ -151,7 +153,8 @@ impl World {
 
     /// Returns the acknowledged commits that a database does not have.
     pub(super) fn lost_in(&self, region: &Region) -> Vec<Commit> {
-        let (commits, keys) = (self.commits(), keys(region));
+        let commits = self.commits();
+        let keys = keys(region);
         println!("{} has {} keys, for {} acknowledged commits", region.cluster.name, keys.len(), commits.len());
         commits.into_iter().filter(|commit| !keys.contains(&commit.key)).collect()
     }
@@ -170,7 +173,8 @@ impl World {
 
     /// Like `run`. With `RECORD=1`, it saves what the programs have printed.
     pub(super) fn record(&self, name: &str, arguments: &str) -> Run {
-        let (run, reachable) = (self.run(arguments), self.fork.clusters.each_ref().map(|cluster| cluster.is_reachable()));
+        let run = self.run(arguments);
+        let reachable = self.fork.clusters.each_ref().map(|cluster| cluster.is_reachable());
         let Plugin { calls, changes, .. } = &*self.plugin.lock().unwrap();
         save(
             name,

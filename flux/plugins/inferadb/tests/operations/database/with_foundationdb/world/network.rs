@@ -62,7 +62,8 @@ pub(super) fn issue_certificates(workspace: &Workspace, authority: &str, names: 
     ca.distinguished_name.push(DnType::CommonName, authority);
     let ca = CertifiedIssuer::self_signed(ca, KeyPair::generate().unwrap()).unwrap();
     for name in names {
-        let (key, mut certificate) = (KeyPair::generate().unwrap(), CertificateParams::new([(*name).to_owned()]).unwrap());
+        let key = KeyPair::generate().unwrap();
+        let mut certificate = CertificateParams::new([(*name).to_owned()]).unwrap();
         certificate.distinguished_name.push(DnType::CommonName, *name);
         workspace.write(&format!("secrets/{name}-tls/tls.crt"), &certificate.signed_by(&key, &ca).unwrap().pem());
         workspace.write(&format!("secrets/{name}-tls/tls.key"), &key.serialize_pem());

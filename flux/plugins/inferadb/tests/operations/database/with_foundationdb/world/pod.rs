@@ -54,7 +54,8 @@ impl Pod {
     }
 
     pub(super) fn command(&self, container: &str, arguments: &[&str]) -> Command {
-        let (container, mut command) = (self.container(container), Command::new("nsenter"));
+        let container = self.container(container);
+        let mut command = Command::new("nsenter");
         command
             .arg(format!("--net=/run/netns/{}", self.node.network))
             .args(["bwrap", "--dev", "/dev", "--bind", "/proc", "/proc"]);

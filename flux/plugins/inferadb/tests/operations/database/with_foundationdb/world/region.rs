@@ -36,9 +36,10 @@ impl Region {
     /// Creates the network with its DNS server, the buckets, and the servers' pods. No pod runs yet.
     pub(super) fn new(workspace: &Workspace, name: &'static str, cluster: Arc<Cluster>, layout: Layout) -> Self {
         let settings = cluster.settings();
-        let (pods, s3) =
-            (settings["POD_CIDR"].trim_end_matches(".0/16"), format!("s3.{}.amazonaws.com", settings["PROVIDER_REGION"]));
-        let (dns, s3_address) = (format!("{}.10", pods.replace("10.1", "10.2")), format!("10.0.0.{}", &pods[3..6]));
+        let pods = settings["POD_CIDR"].trim_end_matches(".0/16");
+        let s3 = format!("s3.{}.amazonaws.com", settings["PROVIDER_REGION"]);
+        let dns = format!("{}.10", pods.replace("10.1", "10.2"));
+        let s3_address = format!("10.0.0.{}", &pods[3..6]);
         network::add_region(workspace, name, pods, &dns);
         network::issue_certificates(workspace, "Amazon", &[&s3]);
         let write = |file: &str, text: &str| workspace.write(&format!("{name}/{file}"), text);
@@ -69,7 +70,8 @@ impl Region {
         for (number, (class, node)) in
             (64..).zip(layout.classes.iter().flat_map(|class| (0..layout.nodes).map(move |it| (class, it))))
         {
-            let (id, address) = (format!("{class}-{}{node}", &pods[3..6]), format!("{pods}.{number}"));
+            let id = format!("{class}-{}{node}", &pods[3..6]);
+            let address = format!("{pods}.{number}");
             writeln!(hosts, "{address} {id}.inferadb-fdb.{DOMAIN}").unwrap();
             coordinators.extend((*class == layout.classes[0]).then(|| format!("{id}.inferadb-fdb.{DOMAIN}:4500:tls")));
             region.add_server(&id, class, node, &address);
@@ -99,7 +101,8 @@ impl Region {
 
     /// Does what the operator and its monitor do with the `FoundationDBCluster`.
     fn add_server(&self, id: &str, class: &str, node: usize, address: &str) {
-        let (database, zone) = (&self.object("FoundationDBCluster", "inferadb-fdb")["spec"], format!("zone-{}", node % 3));
+        let database = &self.object("FoundationDBCluster", "inferadb-fdb")["spec"];
+        let zone = format!("zone-{}", node % 3);
         let general = &database["processes"]["general"];
         let own = format!(
             "fdbserver --cluster-file=/data/fdb.cluster --seed-cluster-file=/seed/cluster-file --datadir=/data --logdir=/data \

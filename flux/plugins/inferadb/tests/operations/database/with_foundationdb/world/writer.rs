@@ -25,12 +25,14 @@ pub(super) fn write(region: &Region, commits: &Mutex<Vec<Commit>>) {
     let pod = Pod::new(&region.node, "writer", serde_json::from_str(&spec).unwrap());
     let mut command = pod.command("foundationdb", &["sh", "-c", "exec stdbuf -oL fdbcli --no-status 2>&1"]);
     let mut client = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    let (mut input, mut lines) = (client.stdin.take().unwrap(), BufReader::new(client.stdout.take().unwrap()).lines());
+    let mut input = client.stdin.take().unwrap();
+    let mut lines = BufReader::new(client.stdout.take().unwrap()).lines();
     writeln!(input, "writemode on; option on TIMEOUT 3000").unwrap();
     for number in 0..36_000 {
         std::thread::sleep(Duration::from_millis(200));
         if region.cluster.is_reachable() && region.cluster.is_active("apps") && !region.cluster.are_clients_disconnected() {
-            let (key, sent) = (format!("w/{}/{number:05}", region.node.network), OffsetDateTime::now_utc());
+            let key = format!("w/{}/{number:05}", region.node.network);
+            let sent = OffsetDateTime::now_utc();
             writeln!(input, "set {key} {key}").unwrap();
             let answer =
                 lines.by_ref().map_while(Result::ok).find(|line| line.contains("Committed (") || line.contains("ERROR: "));

@@ -32,8 +32,10 @@ fn wait_until_refused(api: &Api, object: &Value, reason: &str) {
 
 fn assert_pod_policies(api: &Api) {
     // Pod Security allows everything in both namespaces.
-    let (privileged, system) = ("ebs-csi-driver", "kube-system");
-    let (no_labels, host_network) = (json!({}), json!({"hostNetwork": true}));
+    let privileged = "ebs-csi-driver";
+    let system = "kube-system";
+    let no_labels = json!({});
+    let host_network = json!({"hostNetwork": true});
     wait_until_refused(api, &pod(privileged, &no_labels, host_network.clone()), "cannot use the host network");
     api.create(&pod(system, &no_labels, host_network)).unwrap();
     api.create(&pod(privileged, &no_labels, json!({}))).unwrap();

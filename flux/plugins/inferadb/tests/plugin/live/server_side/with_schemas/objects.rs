@@ -16,7 +16,8 @@ fn an_api_server_accepts_all_objects_and_pods() {
         assert_eq!(server.api.get("/version").body["gitVersion"], format!("v{}", preferred("kubernetes")));
         let dry_run = DryRun::prepare(&server.api, &cluster.objects);
         let pods: Vec<_> = cluster.objects.iter().filter_map(pod_templates::pod).collect();
-        let (objects, created) = (dry_run.apply(&cluster.objects), dry_run.create(&pods));
+        let objects = dry_run.apply(&cluster.objects);
+        let created = dry_run.create(&pods);
         println!(
             "{}: accepted {} of {} objects and {} of {} pods",
             cluster.name,
